@@ -12,6 +12,7 @@ use framework::testing::{Outcome, Predicate, View};
 use framework::{Address, Node};
 use raft::predicates::{leads, leads_after, some_leader, some_leader_after, term_above, voted};
 use raft::{Design, Handout, Inspect, Role, server_addresses};
+use raftkit::scene::terms;
 use raftkit::{
     Elected, GUIDED_CLAIM, S1, S2, S3, S4, S5, Setup, WITHOUT_SCENARIO, alone, elect, electing, guided,
     leaders, only, undisturbed,
@@ -380,7 +381,11 @@ const TERMS: u64 = 3;
 fn t08<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
     leaders_of::<D>(search, 3)?;
     leaders_of::<D>(search, 5)?;
-    leaders_of::<D>(search, 1)
+    let done = leaders_of::<D>(search, 1)?;
+
+    Setup::<D>::servers(3)?.elections(search);
+    terms::heartbeats::<D>(search)?;
+    Ok(done)
 }
 
 /// `count` servers can elect a leader, and another one when it is cut off.
@@ -455,11 +460,15 @@ fn t09<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
         .goal(a.and(&b).and(&c).named("all three servers are candidates"))
         .from(&start)?;
     let term = highest_term::<D::Server>(&split);
-    setup
+    let done = setup
         .election_stage(search, "another election follows, with a leader")
         .prune(term_above::<D::Server>(term + TERMS))
         .goal(some_leader_after::<D::Server>(term))
-        .from(&split)
+        .from(&split)?;
+
+    setup.elections(search);
+    terms::later_terms::<D>(search)?;
+    Ok(done)
 }
 
 fn t10<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
@@ -590,12 +599,16 @@ fn t13<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
         })
         .exhaust()
         .from(&other)?;
-    setup
+    let done = setup
         .election_stage(search, "server1 can still be elected")
         .delivery(only(&[S1, S2, S3], &[S1]))
         .prune(term_above::<D::Server>(term + TERMS))
         .goal(leads_after::<D::Server>(S1, term))
-        .from(&again)
+        .from(&again)?;
+
+    setup.elections(search);
+    terms::late_votes::<D>(search)?;
+    Ok(done)
 }
 
 /// `server` is candidate in a term after `term`.

@@ -10,6 +10,8 @@ use raft::{Handout, Reconfigurable};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
+#[path = "part8/gaps.rs"]
+mod gaps;
 #[path = "part8/history.rs"]
 mod history;
 #[path = "part8/leaders.rs"]

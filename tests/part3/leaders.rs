@@ -3,11 +3,12 @@
 use clientserver::appends_linearizable;
 use framework::Address;
 use framework::testing::predicate::{client_done, clients_done};
-use raft::Design;
 use raft::predicates::{committed, has_command, leads_after};
+use raft::{Design, Options};
+use raftkit::scene::logs::{self, Trial};
 use raftkit::{
     C1, C2, C3, C4, S1, S2, S3, S4, S5, Script, Setup, appends, committed_somewhere, deliver_all,
-    latest_term, only,
+    latest_term, only, without_pending,
 };
 use testkit::{Failed, Reached, SearchTest};
 
@@ -40,7 +41,11 @@ pub(crate) fn longer_log<D: Design + Default>(search: &mut SearchTest) -> Result
         .from(&one)?;
     let third = script.elect("server3 is leader", S3, &[S1, S3], &one)?;
     let all = only(&[S1, S3, C1], &[S3, C1]);
-    script.reach("client1 repeats the command that only server1 had", all, client_done(C1), &third)
+    let done =
+        script.reach("client1 repeats the command that only server1 had", all, client_done(C1), &third)?;
+
+    logs::of_several_terms::<D>(search, &Options::default(), Trial::Repairs)?;
+    Ok(done)
 }
 
 const THREE_CLIENTS: [Address; 3] = [C1, C2, C3];
@@ -69,7 +74,11 @@ pub(crate) fn shorter_log<D: Design + Default>(search: &mut SearchTest) -> Resul
         .from(&two)?;
     let second = script.elect("server3 is leader", S3, &[S2, S3], &two)?;
     let clients = only(&[S2, S3, C1, C2], &[S3, C1, C2]);
-    script.reach("both clients are answered", clients, clients_done(), &second)
+    let done = script.reach("both clients are answered", clients, clients_done(), &second)?;
+
+    logs::of_one_term::<D>(search, &Options::default(), Trial::Repairs)?;
+    logs::rejections::<D>(search)?;
+    Ok(done)
 }
 
 /// Three leaders whose messages all remain in the network and may arrive late, twice, or in another order.
@@ -158,7 +167,24 @@ pub(crate) fn old_acknowledgments<D: Design + Default>(search: &mut SearchTest) 
         .bounded(200_000)
         .from(&fourth)?;
     let net = only(&[S1, S2, S3], &[S1]);
-    script.reach("new acknowledgments count", net, committed::<D::Server>(S1, C4, 1), &fourth)
+    let done = script.reach("new acknowledgments count", net, committed::<D::Server>(S1, C4, 1), &fourth)?;
+
+    // The same while the log of server1 still ends in the term of the acknowledgments.
+    let only_there = has(S2, C3).and(&has(S2, C1).not());
+    let net = only(&[S2, S5, C3], &[S5, C3]);
+    let only_there = script.reach("the entries are replaced on server2 only", net, only_there, &second)?;
+    let third = script.elect(
+        "server1 is leader again with its old log",
+        S1,
+        &[S1, S3, S4],
+        &without_pending(&only_there),
+    )?;
+    let mut late = without_pending(&third);
+    late.undrop_messages_from(S2);
+    let late = without_pending(&deliver_all(&late, S2, S1)?);
+    let net = only(&[S1, S2, C4], &[S1, C4]);
+    script.reach("after its old acknowledgments, server2 gets the entries again", net, has(S2, C4), &late)?;
+    Ok(done)
 }
 
 /// Two leaders append the same command to their logs.

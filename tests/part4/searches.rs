@@ -3,8 +3,9 @@
 use clientserver::{append_same_key_workload, appends_linearizable, put_get_workload};
 use framework::Address;
 use framework::testing::predicate::{client_done, clients_done, results_ok};
-use raft::Design;
 use raft::predicates::{committed, election_safety, has_command, leads_after, term_above, voted};
+use raft::{Design, Options};
+use raftkit::scene::logs::{self, Trial};
 use raftkit::{
     C1, C2, S1, S2, S3, Script, Setup, appends, crash_and_restart, crashes, in_term, latest_term, only,
     stands, without_pending,
@@ -87,6 +88,8 @@ pub(crate) fn entries<D: Design + Default>(search: &mut SearchTest) -> Result<Re
         let (nodes, timers) = ([S3, crashed, C2], [crashed, C2]);
         script.reach(answered, only(&nodes, &timers), client_done(C2), &next)?;
     }
+
+    logs::of_one_term::<D>(search, &Options::default(), Trial::Restarts)?;
     Ok(x)
 }
 
@@ -133,7 +136,10 @@ pub(crate) fn removed<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let stage = script.stage("server1 crashes at any moment", net(), latest);
     stage.settings(crashes(&[S1], 1)).bounded(200_000).from(&second)?;
     let next = script.elect("server1 wins after its crash", S1, &[S1, S3], &again)?;
-    script.reach("client1 is answered", only(&[S1, S3, C1], &[S1, C1]), client_done(C1), &next)
+    let done = script.reach("client1 is answered", only(&[S1, S3, C1], &[S1, C1]), client_done(C1), &next)?;
+
+    logs::of_several_terms::<D>(search, &Options::default(), Trial::Restarts)?;
+    Ok(done)
 }
 
 /// A server never returns to an earlier term.

@@ -8,6 +8,7 @@ use framework::Address;
 use framework::testing::predicate::{client_done, client_has_results, clients_done};
 use raft::predicates::{discarded, has_command, leads_after, store_has, term_above};
 use raft::{Design, Inspect, Options};
+use raftkit::scene::logs::{self, Trial};
 use raftkit::{
     C1, C2, C3, C4, S1, S2, S3, Script, Setup, about, appends, crash_and_restart, crashes, latest_term, only,
     without_pending,
@@ -85,6 +86,8 @@ pub(crate) fn install_then_append<D: Design + Default>(search: &mut SearchTest) 
     let everybody = || only(&[S1, S2, S3, C1, C2], &[S1, C2]);
     script.some("any messages after the snapshot was made", everybody(), 150_000, &compacted)?;
     script.some("any messages after the next entry", everybody(), 50_000, &entry)?;
+
+    logs::only_snapshots::<D>(search)?;
     Ok(done)
 }
 
@@ -110,7 +113,18 @@ pub(crate) fn stale_snapshot<D: Design + Default>(search: &mut SearchTest) -> Re
         150_000,
         &next,
     )?;
-    script.reach("client3 is answered by server3", only(&[S2, S3, C3], &[S3, C3]), client_done(C3), &next)
+    let done = script.reach(
+        "client3 is answered by server3",
+        only(&[S2, S3, C3], &[S3, C3]),
+        client_done(C3),
+        &next,
+    )?;
+
+    // The smallest interval at which a server's commit index can be two past a snapshot that is newer than its own.
+    let every = 4;
+    setup.snapshots(search.forget_properties(), u64::from(every));
+    logs::late_snapshots::<D>(search, every)?;
+    Ok(done)
 }
 
 /// All messages of `server1` arrive again at `server2`, which has discarded their entries.
@@ -141,7 +155,11 @@ pub(crate) fn conflicting_tail<D: Design + Default>(search: &mut SearchTest) -> 
     let installed = installed::<D>(&mut script, "abc", &compacted)?;
     script.some("any messages", only(&[S1, S2, S3, C2], &[S1, C2]), 150_000, &compacted)?;
     let net = || only(&[S1, S3, C2], &[S1, C2]);
-    script.reach("client2 is answered by server1 and server3", net(), client_done(C2), &installed)
+    let done =
+        script.reach("client2 is answered by server1 and server3", net(), client_done(C2), &installed)?;
+
+    logs::snapshots_inside_a_conflict::<D>(search)?;
+    Ok(done)
 }
 
 /// Elections with logs that begin with a snapshot, and with logs that are only a snapshot.
@@ -164,7 +182,12 @@ pub(crate) fn votes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let next = script.elect("server2 is leader", S2, &[S2, S3], &without_pending(&compacted))?;
     let net = || only(&[S2, S3, C2], &[S2, C2]);
     let behind = script.reach("server3 gets its snapshot", net(), discarded::<D::Server>(S3), &next)?;
-    script.reach("client2 is answered by server2 and server3", net(), client_done(C2), &behind)
+    let done = script.reach("client2 is answered by server2 and server3", net(), client_done(C2), &behind)?;
+
+    let options = Options { snapshot_every: Some(EVERY), ..Options::default() };
+    logs::of_one_term::<D>(search, &options, Trial::Votes)?;
+    logs::of_several_terms::<D>(search, &options, Trial::Votes)?;
+    Ok(done)
 }
 
 /// `server3` knows a command only from a snapshot, and gets the request again when it leads.

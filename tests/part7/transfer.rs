@@ -3,7 +3,7 @@
 use framework::Address;
 use framework::testing::predicate::{client_done, client_has_results, clients_done};
 use framework::testing::{Outcome, Predicate, Workload};
-use raft::predicates::{has_command, has_role, in_term_after, leads, leads_after};
+use raft::predicates::{has_command, has_role, in_term_after, leads, leads_after, term_above};
 use raft::{AdminParser, Reconfigurable, Role};
 use raftkit::{
     C1, C2, S1, S2, S3, Script, Setup, crashes, deliver_all, has_log_of, latest_term, only, without_pending,
@@ -27,10 +27,10 @@ fn administered<D: Reconfigurable + Default>(
     Ok(setup)
 }
 
-/// `server`, whose timers do not fire, stands for election only if it has the command of `client1`.
-fn complete_first<D: Reconfigurable>(server: Address) -> Predicate {
+/// `server`, whose timers do not fire, stands for election only if it has the command of `client`.
+fn complete_first<D: Reconfigurable>(server: Address, client: Address) -> Predicate {
     let stands = has_role::<D::Server>(server, Role::Candidate);
-    let has = has_command::<D::Server>(server, C1, 1);
+    let has = has_command::<D::Server>(server, client, 1);
     // Shown as "the transfer target starts an election only after it has caught up".
     Predicate::new("who shall lead stands when its log is complete", move |view| {
         if !stands.check(view).is_ok() || has.check(view).is_ok() {
@@ -55,7 +55,7 @@ pub(crate) fn completes<D: Reconfigurable + Default>(search: &mut SearchTest) ->
     let net = || only(&[S1, S3, ADMIN], &[S1, ADMIN]);
     let leads3 = leads_after::<D::Server>(S3, term);
     let stage = script.stage("server3 is leader, without a timer of its own", net(), term + 1);
-    let leads3 = stage.invariant(complete_first::<D>(S3)).goal(leads3).from(&x)?;
+    let leads3 = stage.invariant(complete_first::<D>(S3, C1)).goal(leads3).from(&x)?;
     let net = || only(&[S1, S2, S3, ADMIN], &[S3, ADMIN]);
     let told = script.reach("the administrator gets its answer", net(), client_done(ADMIN), &leads3)?;
     let asked = deliver_all(&x, ADMIN, S1)?;
@@ -64,10 +64,23 @@ pub(crate) fn completes<D: Reconfigurable + Default>(search: &mut SearchTest) ->
     stage.goal(leads_after::<D::Server>(S3, term)).from(&asked)?;
     let stage =
         script.stage("any messages, with another client", only(&[S1, S2, S3, C2, ADMIN], &[]), term + 1);
-    stage.invariant(complete_first::<D>(S3)).bounded(200_000).from(&asked)?;
+    stage.invariant(complete_first::<D>(S3, C1)).bounded(200_000).from(&asked)?;
     let net = only(&[S2, S3, C2], &[S3, C2]);
     let name = "server2 follows the new leader, and client2 is answered";
-    script.reach(name, net, client_done(C2), &without_pending(&told))
+    let done = script.reach(name, net, client_done(C2), &without_pending(&told))?;
+
+    // server3 has all committed entries, but the leader has one more.
+    let level =
+        script.reach("server3 catches up", only(&[S1, S3], &[S1]), has_log_of::<D::Server>(S3, S1), &x)?;
+    let level = without_pending(&deliver_all(&level, S3, S1)?);
+    let y = has_command::<D::Server>(S1, C2, 1);
+    let y =
+        script.reach("server1 has an entry that is not committed", only(&[S1, C2], &[S1, C2]), y, &level)?;
+    let stage =
+        script.stage("the transfer waits for that entry", only(&[S1, S3, ADMIN], &[S1, ADMIN]), term + 1);
+    let stage = stage.invariant(complete_first::<D>(S3, C2)).prune(leads::<D::Server>(S3));
+    stage.bounded(5_000).from(&without_pending(&y))?;
+    Ok(done)
 }
 
 pub(crate) fn ends<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
@@ -92,6 +105,11 @@ pub(crate) fn ends<D: Reconfigurable + Default>(search: &mut SearchTest) -> Resu
     )
 }
 
+fn no_election_after<D: Reconfigurable>(term: u64) -> Predicate {
+    // Shown as "a stale transfer request does not start an election".
+    term_above::<D::Server>(term).not().named("a transfer of an earlier term begins no election")
+}
+
 pub(crate) fn old<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
     let setup = administered::<D>(search, &["TRANSFER:3"], &[&["x"]])?;
     let start = setup.start(search)?;
@@ -109,14 +127,21 @@ pub(crate) fn old<D: Reconfigurable + Default>(search: &mut SearchTest) -> Resul
     let term = latest_term::<D::Server>(&next.view());
     let follows = in_term_after::<D::Server>(S3, term - 1);
     let follows = script.reach("server3 follows server2", net, follows, &next)?;
-    let kept = raft::predicates::term_above::<D::Server>(term).not();
-    // Shown as "a stale transfer request does not start an election".
-    let kept = kept.named("a transfer of an earlier term begins no election");
-    let stage = search.stage("all messages to server3 arrive again").invariant(kept);
+    let stage = search.stage("all messages to server3 arrive again").invariant(no_election_after::<D>(term));
     stage.delivery(only(&[S1, S3], &[])).bounded(100_000).from(&follows)?;
     let mut script = Script::<D::Server>::new(search);
     let net = only(&[S2, S3, C1], &[S2, C1]);
-    script.reach("client1 is answered by server2", net, client_done(C1), &follows)
+    let done = script.reach("client1 is answered by server2", net, client_done(C1), &follows)?;
+
+    // The log of a candidate still ends in the term of the transfer.
+    let term = latest_term::<D::Server>(&leader.view()) + 1;
+    let stage =
+        script.stage("server3 starts the election of a transfer", only(&[S1, S3, ADMIN], &[S1, ADMIN]), term);
+    let stands = stage.goal(has_role::<D::Server>(S3, Role::Candidate)).from(&leader)?;
+    let stage = script.stage("the messages of server1 reach the candidate again", only(&[], &[]), term);
+    let stage = stage.delivery(|delivery| _ = delivery.link(S1, S3, true));
+    stage.invariant(no_election_after::<D>(term)).bounded(5_000).from(&stands)?;
+    Ok(done)
 }
 
 pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {

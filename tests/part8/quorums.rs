@@ -13,7 +13,7 @@ use raftkit::{
 };
 use testkit::{Failed, Reached, SearchTest};
 
-use super::FAR;
+use super::{FAR, gaps};
 
 const OLD: [Address; 3] = [S1, S2, S3];
 
@@ -45,6 +45,8 @@ pub(crate) fn a_change_commits<D: Reconfigurable + Default>(
     let done = script.reach("three of four execute commands", net, client_done(C1), &told)?;
     // Shown as "explore nearby states".
     script.some("around it", only(&[S1, S2, S3, S4, A1, C1], &[S1]), 60_000, &entered)?;
+
+    gaps::commands_around_a_change::<D>(search)?;
     Ok(done)
 }
 
@@ -319,7 +321,12 @@ pub(crate) fn catch_up_first<D: Reconfigurable + Default>(
     let net = only(&[S1, S4, A1], &[S1, A1]);
     let caught = script.reach("it catches up", net, has_log_of::<D::Server>(S4, S1), &added)?;
     let net = only(&[S1, S2, S4, A1], &[S1, A1]);
-    script.reach("then it becomes a voter", net, all_have::<D::Server>(&[S1, S4], &change), &caught)
+    let done =
+        script.reach("then it becomes a voter", net, all_have::<D::Server>(&[S1, S4], &change), &caught)?;
+
+    gaps::a_first_voter_returns::<D>(search)?;
+    gaps::a_lagging_voter_stays::<D>(search)?;
+    Ok(done)
 }
 
 /// {1,2,3} → {1,4,5}: for a read, and to stay leader, a leader asks both majorities.

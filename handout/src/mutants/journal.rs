@@ -19,6 +19,12 @@ pub(super) struct Test {
     pub(super) build: String,
 }
 
+impl Test {
+    pub(super) fn is_search(&self) -> bool {
+        self.name.contains("_search_")
+    }
+}
+
 /// The run of a test on the reference.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Baseline {

@@ -195,7 +195,13 @@ impl Mutants {
     }
 
     /// Runs the mutants of the reference, which share one build.
-    fn run_reference(&self, source: &Tree, mut tree: Tree, suites: &[Suite], place: &Place) -> Result<Vec<Judged>> {
+    fn run_reference(
+        &self,
+        source: &Tree,
+        mut tree: Tree,
+        suites: &[Suite],
+        place: &Place,
+    ) -> Result<Vec<Judged>> {
         let mut mutants = mutate(source, &mut tree, &self.lab)?;
         let arguments = Arguments::read(source, &self.lab, &mutants)?;
         self.select(&mut mutants, &arguments, suites)?;
@@ -223,7 +229,13 @@ impl Mutants {
     }
 
     /// Runs the mutants of the seeded bugs, with one build for each bug.
-    fn run_seeded(&self, source: &Tree, reference: &Tree, suites: &[Suite], place: &Place) -> Result<Vec<Judged>> {
+    fn run_seeded(
+        &self,
+        source: &Tree,
+        reference: &Tree,
+        suites: &[Suite],
+        place: &Place,
+    ) -> Result<Vec<Judged>> {
         let seeded = seeded::mutate(source, reference, &self.lab)?;
         let mut selected = Vec::from_iter(seeded.iter().flat_map(|it| it.mutants.clone()));
         let arguments = Arguments::read(source, &format!("{}.bugs", self.lab), &selected)?;

@@ -45,15 +45,20 @@ pub(super) struct Scope<'a> {
 /// # Errors
 ///
 /// The file is not Rust.
-pub(super) fn rewrite(
-    file: &str,
-    text: &str,
-    scope: Scope<'_>,
-    mutants: &mut Vec<Mutant>,
-) -> Result<String> {
+pub(super) fn rewrite(file: &str, text: &str, scope: Scope<'_>, mutants: &mut Vec<Mutant>) -> Result<String> {
     let syntax = syn::parse_file(text).with_context(|| format!("cannot parse `{file}`"))?;
     let (edits, uses) = (Vec::new(), BTreeMap::new());
-    let mut rewriter = Rewriter { file, text, scope, mutants, edits, uses, function: None, owner: None, in_comparison: false };
+    let mut rewriter = Rewriter {
+        file,
+        text,
+        scope,
+        mutants,
+        edits,
+        uses,
+        function: None,
+        owner: None,
+        in_comparison: false,
+    };
     rewriter.visit_file(&syntax);
     let mut edits = rewriter.edits;
     if edits.is_empty() {
@@ -244,7 +249,8 @@ impl<'ast> Visit<'ast> for Rewriter<'_> {
         let line = expression.span().start().line;
         let mut ends = Vec::new();
         for Confusion { right, wrong, code } in self.confusions(expression) {
-            let quote = self.text.lines().nth(line - 1).unwrap_or_default().trim_matches([' ', '{', ';', ',']);
+            let quote =
+                self.text.lines().nth(line - 1).unwrap_or_default().trim_matches([' ', '{', ';', ',']);
             if let Some(number) = self.add_at(line, quote, &[&format!("confuses {right} with {wrong}")]) {
                 self.insert(range(expression).start, format!("switch::confuse({number}, "));
                 ends.push(format!(", || {code})"));

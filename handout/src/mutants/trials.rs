@@ -33,6 +33,9 @@ const LIMITS: [&str; 9] = [
     "out-of-memory",
 ];
 
+/// What a run is expected to cost beyond its time on the reference. With a mutant that makes no progress, it may last until its limit.
+const RUN_SECONDS: f64 = 10.0;
+
 /// The result of a mutant.
 #[derive(Clone, Debug)]
 pub(super) enum Fate {
@@ -193,7 +196,7 @@ impl<'a> Trials<'a> {
     /// Runs the tests on the mutant of a seeded bug, until one fails. Those that kill the bug itself come first.
     pub(super) fn fate_of_seeded(&self, mutant: &Mutant, bug: &Bug) -> Result<Fate> {
         let mut tests = Vec::from_iter(&self.tests);
-        tests.sort_by_key(|test| bug.kills.iter().all(|kill| kill.test != test.name));
+        tests.sort_by_key(|test| (bug.kills.iter().all(|kill| kill.test != test.name), !test.is_search()));
         for test in tests {
             let known = self.journal().result(test, mutant);
             if let Some(failure) = known.map_or_else(|| self.trial(test, mutant), Ok)? {
@@ -212,7 +215,8 @@ impl<'a> Trials<'a> {
         let own_part = differing.clone().next().map(|baseline| &baseline.test.suite);
         let cost = |baseline: &Baseline| {
             let prior = if own_part == Some(&baseline.test.suite) { 0.3 } else { 0.1 };
-            baseline.seconds / (prior + self.journal().merit(&baseline.test, mutant))
+            let seconds = baseline.seconds + if baseline.test.is_search() { 0.0 } else { RUN_SECONDS };
+            seconds / (prior + self.journal().merit(&baseline.test, mutant))
         };
         let mut tests: Vec<(f64, &Baseline)> = differing.map(|baseline| (cost(baseline), baseline)).collect();
         tests.sort_by(|a, b| b.1.counts.cmp(&a.1.counts).then(a.0.total_cmp(&b.0)));

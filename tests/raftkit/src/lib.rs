@@ -28,6 +28,8 @@
 pub mod guided;
 mod members;
 mod run;
+#[doc(hidden)]
+pub mod scene;
 mod script;
 mod setup;
 mod talk;

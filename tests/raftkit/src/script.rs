@@ -23,7 +23,7 @@ pub const UNDECIDED: u64 = 300_000;
 /// of message or timer, so it is valid for every design.
 #[derive(Debug)]
 pub struct Script<'t, N> {
-    search: &'t mut SearchTest,
+    pub(crate) search: &'t mut SearchTest,
     servers: PhantomData<N>,
 }
 
