@@ -344,6 +344,33 @@ fn misuse_says_what_is_possible() {
 }
 
 #[test]
+fn quantities_are_confused_in_the_reference_and_in_seeded_bugs() {
+    let course = Course::new();
+    let write = |path: &str, text: &str| fs::write(course.path(path), text).unwrap();
+    fs::create_dir_all(course.path("handout/mutants")).unwrap();
+    write("handout/mutants/echo.quantities.toml", "[[Tally]]\n'the count' = 'self.count'\nzero = '0_u64'");
+
+    let (code, text) = course.run(&["mutants", "echo", "confuses"]);
+    assert!(code == Some(0) && text.contains("confuses the count with zero [echo"), "{text}");
+    assert!(text.contains("1 mutant\n"), "the target of an assignment stays\n{text}");
+
+    // With zero in place of the count, this bug never wraps.
+    let wraps =
+        "if self.count > 0 { self.count.wrapping_add(more) } else { self.count.saturating_add(more) }";
+    course.replace("handout/bugs/echo/tally-wraps.patch", "self.count.wrapping_add(more)", wraps);
+    let (code, text) = course.run(&["mutants", "echo", "--bugs"]);
+    assert!(code == Some(1) && text.contains("2 mutants\n     1 killed\n     1 NOT KILLED"), "{text}");
+
+    let survivor =
+        text.lines().find_map(|line| line.strip_prefix("  handout/bugs/echo/tally-wraps.patch: ")).unwrap();
+    write(
+        "handout/mutants/echo.bugs.toml",
+        &format!("['tally-wraps.patch']\n'{survivor}' = 'It is the reference.'"),
+    );
+    assert_eq!(course.run(&["mutants", "echo", "--bugs"]).0, Some(0));
+}
+
+#[test]
 fn mutants_are_killed_or_argued() {
     let course = Course::new();
     let solution = "if more == 0 || more < 1 {
