@@ -110,7 +110,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 9,
                 "everyone_votes_again",
-                "A server that voted or stood for election in one term can vote and win in a later one",
+                "In any role, a server adopts a later term, and can then vote and win again",
                 t09::<D>,
             )
             .points(7)

@@ -231,7 +231,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 20,
                 "shorter_log_of_the_same_term",
-                "A log wins against an equal one, but not against a longer one of the same term",
+                "A server with a shorter log of the same term loses the election, and follows the winner",
                 leaders::shorter_log::<D>,
             )
             .points(6)

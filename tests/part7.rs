@@ -98,7 +98,7 @@ fn votes<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 7,
                 "prevote_keeps_term",
-                "An isolated server changes neither its own term nor that of others",
+                "A server starts an election only if a pre-vote shows that it can win",
                 votes::keeps_term::<D>,
             )
             .points(8)

@@ -123,6 +123,7 @@ pub(crate) fn stale_snapshot<D: Design + Default>(search: &mut SearchTest) -> Re
     // The smallest interval at which a server's commit index can be two past a snapshot that is newer than its own.
     let every = 4;
     setup.snapshots(search.forget_properties(), u64::from(every));
+    search.monitor(appends_linearizable());
     logs::late_snapshots::<D>(search, every)?;
     Ok(done)
 }

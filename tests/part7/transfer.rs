@@ -37,7 +37,7 @@ fn complete_first<D: Reconfigurable>(server: Address, client: Address) -> Predic
             return Outcome::holds();
         }
         let reason = format!(
-            "{server} was asked to stand for election, but lacks an entry of the leader: no server will vote for it"
+            "{server} was asked to stand for election, but lacks an entry of the leader, so it may lose the election"
         );
         Outcome::fails(reason).blaming(server, "log")
     })

@@ -63,8 +63,14 @@ pub(crate) fn campaigns<D: Reconfigurable + Default>(search: &mut SearchTest) ->
     Ok(())
 }
 
+pub(crate) fn changes<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
+    let done = guided::<D>(search, Threat::Changes)?;
+    unaware_voter::<D>(search)?;
+    Ok(done)
+}
+
 /// `server3` is a voter, but its log still says that it is a learner. It helps the leader to a lease, restarts, and is asked for its vote.
-pub(crate) fn unaware_voter<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
+fn unaware_voter<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
     let setup = drifting::<D>((2, 3), &options(), Vec::new(), &[&["LEARN:3", "CHANGE:1,2,3"]])?;
     let mut state = setup.start_changing(search)?;
     search.rules(lease_rules::<D>(&setup.group));

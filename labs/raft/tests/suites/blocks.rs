@@ -27,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 10] = [
+const EXPLAINED: [(&str, &str, &str, &str); 13] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -67,6 +67,24 @@ const EXPLAINED: [(&str, &str, &str, &str); 10] = [
     ),
     ("naive+WaitsInVain", "part9", "t06_search_guided_clocks", "held; its own wait, set in event"),
     ("batching+VoteBlocksPreVote", "part7", "t02_run_one_way_cut", "although it hears from no leader"),
+    (
+        "etcd-like+DropsOldPreVotes",
+        "part7",
+        "t09_search_still_live",
+        "did not answer the pre-vote request of server1",
+    ),
+    (
+        "naive+IgnoresRefusals",
+        "part2",
+        "t09_search_everyone_votes_again",
+        "server1 stayed in term 1 on a message",
+    ),
+    (
+        "naive+GapsDoNotPostpone",
+        "part3",
+        "t20_search_shorter_log_of_the_same_term",
+        "did not postpone the election of server3",
+    ),
 ];
 
 /// A case for each mistake.

@@ -140,6 +140,45 @@ pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Opt
     false_request(servers, &request).or(Some(Breach::at(number, reason)))
 }
 
+/// Only the answer can tell a pre-candidate of a later term. Another pre-candidate hears from no leader, so it may not be silent.
+pub(super) fn pre_vote_is_answered(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let request = servers.sender(number).filter(|request| servers.path.received(request.number).is_none())?;
+    let asker = request.state.filter(|asker| asker.role() == Role::PreCandidate)?;
+    let server = request.envelope.to;
+    let view = servers.path.after(number - 1);
+    let voter = (servers.look)(view, server).filter(|voter| voter.role() == Role::PreCandidate)?;
+
+    // With leases, a wait may stand for a promise to the last leader.
+    let must_answer = voter.current_term() > asker.current_term()
+        && !view.timers(server).iter().any(|pending| pending.length.is_wait());
+    let reason = format!(
+        "{server}, in term {}, did not answer the pre-vote request of {}, which is in term {} (dissertation §9.6)",
+        voter.current_term(),
+        request.address,
+        asker.current_term()
+    );
+    (must_answer && voter.reply(request.envelope).is_none()).then(|| Breach::at(number, reason))
+}
+
+/// Blames the message of a leader if a path ends with an election right after it. A message that sets a timer may have reset the timeout.
+pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, before, after, .. } =
+        servers.change(number).filter(|_| number == servers.path.last())?;
+    let times_out = matches!(servers.path.event(number), Event::Fire { timer, .. } if !timer.is_choice())
+        && (before.role(), after.role()) == (Role::Follower, Role::Candidate);
+    let heard = servers.change(number - 1).filter(|heard| times_out && heard.server == server)?.number;
+    let sender =
+        servers.sender(heard).filter(|_| servers.leader_term(heard) == Some(before.current_term()))?;
+
+    let mut copy = (servers.look)(servers.path.after(heard - 1), server)?.copy();
+    let (receivers, timers) = copy.handle(server, Some(sender.address), &sender.envelope.message)?;
+    let reason = format!(
+        "this message from its leader {} did not postpone the election of {server} (§5.2)",
+        sender.address
+    );
+    (timers.is_empty() && receivers == [sender.address]).then(|| Breach::at(heard, reason))
+}
+
 /// The request of an event, if one pre-candidate refuses it to another of its term whose log is not behind.
 fn refused_without_reason<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Sender<'a>> {
     let request = servers.sender(number)?;

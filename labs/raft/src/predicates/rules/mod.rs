@@ -215,6 +215,8 @@ impl<N: Node + Inspect> Group<N> {
             // Shown as "an election requires a majority of pre-votes".
             rule("a pre-vote was won", campaigns::pre_vote_was_won),
             rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given),
+            rule("a pre-vote request is answered", campaigns::pre_vote_is_answered),
+            rule("a message from the leader postpones the election", campaigns::leader_postpones),
             rule("only votes are counted", elections::counts_only_votes),
             // Shown as "a leader received a majority of votes".
             rule("a leader was elected", elections::leader_was_elected),

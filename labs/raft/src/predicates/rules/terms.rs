@@ -43,14 +43,18 @@ pub(super) fn vote_ends_with_term(servers: &Servers<'_, '_>, number: usize) -> O
     })
 }
 
-/// Only requests of leaders and answers to them are judged: a server may ignore candidates, and pre-votes change no term.
+/// Only requests of leaders, and answers to leaders and candidates, are judged: a server may ignore candidates, and pre-votes change no term.
 pub(super) fn later_terms_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (from, term, theirs) = (sender.address, after.current_term(), sender.state?.current_term());
     let is_request = || servers.leader_term(number).is_some();
     let is_answer = || {
-        servers.sender(sender.number).is_some_and(|asker| asker.address == server)
-            && servers.leader_term(sender.number) == Some(term)
+        let Some(asker) = servers.sender(sender.number).filter(|asker| asker.address == server) else {
+            return false;
+        };
+        let was_candidate =
+            asker.state.is_some_and(|it| it.role() == Role::Candidate && it.current_term() == term);
+        (was_candidate && after.role() == Role::Candidate || servers.leader_term(sender.number) == Some(term))
             && servers.change(sender.number).is_some_and(|step| step.before.current_term() > term)
     };
     let reason = if theirs > term && (is_request() || is_answer()) {

@@ -289,12 +289,20 @@ impl Node for VariantServer {
             Message::Request(command) => server.on_request(from, command, out),
             Message::Admin { admin, request } => server.on_admin(from, admin, &request, out),
             Message::Vote { term, last, ballot } => server.on_vote(from, term, last, ballot, out),
+            Message::VoteReply { granted: false, .. } if server.has(Flaw::IgnoresRefusals) => {}
             Message::VoteReply { term, granted, about } => {
                 server.follow(term);
                 if let Some(about) = about {
                     server.on_answer(from, about, granted, out);
                 } else if granted && (term == server.saved.term || server.has(Flaw::CountsOldVotes)) {
                     server.on_granted(from, out);
+                }
+            }
+            Message::Append(append) if server.has(Flaw::GapsDoNotPostpone) && append.prev > server.last() => {
+                let before = server.phase.clone();
+                server.on_append(from, append, out);
+                if matches!(before, Phase::Follower { .. }) {
+                    server.phase = before;
                 }
             }
             Message::Append(append) => server.on_append(from, append, out),

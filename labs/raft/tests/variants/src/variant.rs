@@ -337,4 +337,10 @@ pub enum Flaw {
     OverstatesLog,
     /// Part 7: a vote of the present term stands in the way of a pre-vote for the next.
     VoteBlocksPreVote,
+    /// Part 7: a request for a pre-vote in an earlier term gets no answer.
+    DropsOldPreVotes,
+    /// Ignores a refused vote, and its term.
+    IgnoresRefusals,
+    /// Entries that leave a gap do not postpone an election.
+    GapsDoNotPostpone,
 }

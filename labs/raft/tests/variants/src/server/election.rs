@@ -138,6 +138,9 @@ impl VariantServer {
             if self.variant.silent && self.hears_leader() {
                 return;
             }
+            if self.has(Flaw::DropsOldPreVotes) && term < self.saved.term {
+                return;
+            }
             if self.has(Flaw::AskingRaisesTerms) {
                 self.follow(term);
             }
