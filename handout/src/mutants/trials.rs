@@ -33,7 +33,7 @@ const LIMITS: [&str; 9] = [
     "out-of-memory",
 ];
 
-/// What a run is expected to cost beyond its time on the reference. With a mutant that makes no progress, it may last until its limit.
+/// The expected cost of a run beyond its time on the reference. With a mutant that makes no progress, it may last until its limit.
 const RUN_SECONDS: f64 = 10.0;
 
 /// The result of a mutant.

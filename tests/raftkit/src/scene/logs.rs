@@ -10,7 +10,7 @@ use testkit::{Failed, SearchTest};
 use super::Scene;
 use crate::{S1, S2, S3, crash_and_restart};
 
-/// What is tried in each state of a scenario.
+/// The checks in each state of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trial {
     /// Old messages arrive, and each server asks each other for its vote.

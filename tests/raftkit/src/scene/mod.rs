@@ -94,7 +94,7 @@ impl<'t, N: Node + Inspect> Scene<'t, N> {
         Ok(())
     }
 
-    /// `server` starts elections that nobody hears of, until it is a candidate in `term`.
+    /// `server` is cut off, and starts elections until it is a candidate in `term`.
     fn campaign(&mut self, server: Address, term: u64) -> Result<(), Failed> {
         let name = format!("{server} is cut off, and starts an election in term {term}");
         let goal = stands::<N>(server).and(&in_term::<N>(server, term));
