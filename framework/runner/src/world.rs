@@ -99,6 +99,8 @@ struct Record {
 struct Checks {
     of_states: Vec<Memo>,
     of_steps: Vec<StepPredicate>,
+    /// Whether a lease was overdue after the last step that they judged.
+    had_overdue_lease: bool,
     /// The time when the invariants of states are checked.
     when: Check,
     /// The time of the next check, for [`Check::Every`].
@@ -126,6 +128,7 @@ impl World {
             departures: Arc::default(),
         };
         let checks = Checks {
+            had_overdue_lease: false,
             of_states: settings.invariants.iter().cloned().map(Memo::new).collect(),
             of_steps: settings.step_invariants.clone(),
             when: settings.check,
@@ -827,6 +830,7 @@ impl World {
             }
             break;
         }
+        self.checks.had_overdue_lease = Locals::has_overdue_lease(self);
         if let Some(kind) = failure {
             self.fail(kind);
         }
@@ -894,6 +898,9 @@ struct Before<'a> {
 }
 
 impl Locals for Before<'_> {
+    fn has_overdue_lease(&self) -> bool {
+        self.world.checks.had_overdue_lease
+    }
     fn consumes_messages(&self) -> bool {
         self.world.links.consume()
     }

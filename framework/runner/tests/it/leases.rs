@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use framework::testing::{Event, Predicate, System};
+use framework::testing::{Event, Predicate, StepPredicate, System};
 use framework::{Address, Context, Drift, Node};
 use runner::{Action, Nemesis, Run, Settings};
 use serde::{Deserialize, Serialize};
@@ -117,6 +117,24 @@ fn beliefs_are_not_judged_while_a_lease_is_overdue() {
     assert!(!run.check(&belief).unwrap().is_ok());
     run.run_for(ms(100)).unwrap();
     assert!(run.check(&belief).unwrap().is_ok());
+}
+
+#[test]
+fn the_state_before_a_step_has_its_overdue_leases() {
+    let is_overdue = Predicate::never().while_leases_hold();
+    let (sender, seen) = std::sync::mpsc::channel();
+    let observer = StepPredicate::new("observes", move |step| {
+        sender.send([step.before, step.after].map(|view| is_overdue.check(view).is_ok())).is_ok().into()
+    });
+    let mut run = Run::new(&holders(), Settings::simulated(1).step_invariant(observer)).unwrap();
+    for action in [Action::Pause, Action::Resume] {
+        run.act(&action(SERVERS[0])).unwrap();
+        run.run_for(ms(300)).unwrap();
+    }
+
+    let seen = Vec::from_iter(seen.try_iter());
+    assert!(seen.contains(&[false, true]) && seen.contains(&[true, false]), "{seen:?}");
+    assert!(seen.windows(2).all(|pair| pair[0][1] == pair[1][0]), "{seen:?}");
 }
 
 #[test]
