@@ -55,10 +55,26 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// When a node cannot be started.
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
-        let properties = GroupProperties {
-            invariants: self.invariants.clone(),
-            step_invariants: self.step_invariants.clone(),
-        };
+        // A test may have added properties of its own to the fields. Those also apply to its later systems.
+        let group = &self.group;
+        let mut properties = GroupProperties::default();
+        let known = [group.invariants(), group.changing_invariants([].into(), 1)].concat();
+        for invariant in self.invariants.iter().cloned() {
+            if known.iter().any(|other| other.name() == invariant.name()) {
+                properties.invariants.push(invariant);
+            } else {
+                search.invariant(invariant);
+            }
+        }
+        let known = [group.step_invariants(), group.changing_step_invariants(1)].concat();
+        for invariant in self.step_invariants.iter().cloned() {
+            if known.iter().any(|other| other.name() == invariant.name()) {
+                properties.step_invariants.push(invariant);
+            } else {
+                search.step_invariant(invariant);
+            }
+        }
+
         let start = search.rules(self.group.rules()).lend_timers(disturbs::<D>).start(&self.system)?;
         search.check_group(properties.clone()).describe_group(&start, properties);
         Ok(start)
