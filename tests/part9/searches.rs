@@ -64,9 +64,8 @@ pub(crate) fn campaigns<D: Reconfigurable + Default>(search: &mut SearchTest) ->
 }
 
 pub(crate) fn changes<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
-    let done = guided::<D>(search, Threat::Changes)?;
     unaware_voter::<D>(search)?;
-    Ok(done)
+    guided::<D>(search, Threat::Changes)
 }
 
 /// `server3` is a voter, but its log still says that it is a learner. It helps the leader to a lease, restarts, and is asked for its vote.
