@@ -8,8 +8,6 @@ use std::ptr;
 use framework::testing::{Predicate, StepPredicate};
 use search::{Settings, State};
 
-use crate::search_test::SearchTest;
-
 /// Properties of one group. The same property of another group has the same name.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
@@ -24,27 +22,9 @@ pub struct GroupProperties {
 #[derive(Debug, Default)]
 pub(crate) struct Groups {
     /// The properties that a kit has added to the test, for whichever group.
-    added: GroupProperties,
+    pub(crate) added: GroupProperties,
     /// The initial state of each system, with all properties of its group.
-    started: Vec<(State, GroupProperties)>,
-}
-
-impl SearchTest {
-    /// Adds properties for every later stage. A stage of another group checks that group's properties of the same names.
-    #[doc(hidden)]
-    pub fn check_group(&mut self, properties: GroupProperties) -> &mut Self {
-        self.common.invariants.extend(properties.invariants.iter().cloned());
-        self.common.step_invariants.extend(properties.step_invariants.iter().cloned());
-        self.groups.added.invariants.extend(properties.invariants);
-        self.groups.added.step_invariants.extend(properties.step_invariants);
-        self
-    }
-
-    /// Records all properties that [`check_group`](Self::check_group) may ask of a system's group.
-    #[doc(hidden)]
-    pub fn describe_group(&mut self, start: &State, properties: GroupProperties) {
-        self.groups.started.push((start.clone(), properties));
-    }
+    pub(crate) started: Vec<(State, GroupProperties)>,
 }
 
 impl Groups {

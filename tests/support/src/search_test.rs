@@ -10,7 +10,7 @@ use search::{Settings, State, Stats};
 
 use crate::context::Context;
 use crate::failed::Failed;
-use crate::groups::Groups;
+use crate::groups::{GroupProperties, Groups};
 use crate::stage::{Aimless, Stage};
 
 /// The context of a search test.
@@ -73,6 +73,22 @@ impl SearchTest {
     pub fn monitor(&mut self, monitor: Monitor) -> &mut Self {
         self.common.monitors.push(monitor);
         self
+    }
+
+    /// Adds properties for every later stage. A stage of another group checks that group's properties of the same names.
+    #[doc(hidden)]
+    pub fn check_group(&mut self, properties: GroupProperties) -> &mut Self {
+        self.common.invariants.extend(properties.invariants.iter().cloned());
+        self.common.step_invariants.extend(properties.step_invariants.iter().cloned());
+        self.groups.added.invariants.extend(properties.invariants);
+        self.groups.added.step_invariants.extend(properties.step_invariants);
+        self
+    }
+
+    /// Records all properties that [`check_group`](Self::check_group) may ask of a system's group.
+    #[doc(hidden)]
+    pub fn describe_group(&mut self, start: &State, properties: GroupProperties) {
+        self.groups.started.push((start.clone(), properties));
     }
 
     /// Removes the invariants and monitors that were added so far, before the test continues with another system.

@@ -12,7 +12,10 @@ pub fn later_terms<D: Design + Default>(search: &mut SearchTest) -> Result<(), F
     for role in [Role::Follower, Role::Candidate, Role::Leader] {
         let mut scene = Scene::new::<D>(search, &Options::default(), 0)?;
         match role {
-            Role::Follower => scene.elect(S2, S1)?,
+            Role::Follower => {
+                scene.campaign(S2, 1)?;
+                scene.deliver(&scene.sent(S2, S1))?;
+            }
             Role::Leader => scene.elect(S1, S2)?,
             _ => scene.campaign(S1, 1)?,
         }
@@ -51,10 +54,6 @@ impl<N: Node + Inspect> Scene<'_, N> {
     }
 
     fn hear_leader(&mut self, term: u64) -> Result<(), Failed> {
-        // A leader may have an empty entry, and then votes for no server that lacks it.
-        if self.ask(S2, N::last_index) > 0 {
-            return Ok(());
-        }
         self.campaign(S3, term - 1)?;
         self.elect(S3, S2)?;
         self.state.drop_pending_messages();
