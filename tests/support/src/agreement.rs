@@ -73,7 +73,7 @@ fn failure(settings: &Settings, path: &Trace) -> Option<Verdict> {
     let request = Request { verdict_only: true, ..Request::default() };
     let context =
         child::context(&Part::new("", "", ""), &Test::unit(1, "any", "", |_| Ok(())), request, None);
-    let mut script = SearchTest { context, common: settings.clone(), disturbs: None }.script(&path.start);
+    let mut script = SearchTest { common: settings.clone(), ..SearchTest::new(context) }.script(&path.start);
     let failed = path.events.iter().try_for_each(|event| script.step(event.clone())).err();
     assert_eq!(failed.map(|failed| failed.message().to_owned()), walked.as_ref().map(Verdict::to_string));
     walked
