@@ -1,6 +1,6 @@
 //! Scenarios in small steps, which put three servers into states where their indexes and terms differ.
 //!
-//! After each step all messages are lost, so the next search is tiny. They can all [arrive late](Scene::redeliver).
+//! After each step all messages are lost, so the next search is tiny. `redeliver` lets them all arrive late.
 
 mod checks;
 pub mod logs;
