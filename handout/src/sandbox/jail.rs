@@ -29,7 +29,7 @@ pub(crate) struct Mount {
 /// The limits of one process, and of all processes together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Limits {
-    /// Address space of a process.
+    /// Resident memory of a process. One that is larger ends alone when all together have too much.
     pub(crate) process_mib: u64,
     /// Processor time of a process.
     pub(crate) processor_seconds: u64,
@@ -130,7 +130,6 @@ fn set_limits(spec: &Spec) -> Result<()> {
     const MIB: u64 = 1 << 20;
     let limits = &spec.limits;
     for (resource, most) in [
-        (Resource::As, limits.process_mib * MIB),
         (Resource::Cpu, limits.processor_seconds),
         (Resource::Fsize, limits.file_mib * MIB),
         (Resource::Nproc, limits.processes),

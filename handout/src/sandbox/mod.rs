@@ -24,7 +24,7 @@ use crate::console::note;
 use channel::Channel;
 use group::Groups;
 use jail::{Limits, Mount, Spec, View};
-use usage::Meter;
+use usage::{Meter, Usage};
 
 /// The kind of sandbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -348,7 +348,7 @@ fn watch_over(
             looked = Instant::now();
             let usage = usage::of(child.id());
             meter.add(started.elapsed(), &usage);
-            if usage.memory > limits.memory_mib << 20 {
+            if usage.memory > limits.memory_mib << 20 && !kill_runaway(&usage, &limits) {
                 break End::OutOfMemory;
             }
             // The kernel's limit holds for a user; it does not for root, nor in every sandbox.
@@ -368,6 +368,17 @@ fn watch_over(
         std::thread::sleep(Duration::from_millis(2));
     }
     Ok((end, meter.spent(), tails.each_ref().map(text)))
+}
+
+/// Kills the largest process if it alone is to blame for a lack of memory, so that only its test fails. Returns whether it was.
+fn kill_runaway(usage: &Usage, limits: &Limits) -> bool {
+    let (resident, id) = usage.largest;
+    let is_to_blame =
+        resident > limits.process_mib << 20 && usage.memory - resident < limits.memory_mib << 20;
+    if is_to_blame && let Some(process) = rustix::process::Pid::from_raw(id.cast_signed()) {
+        let _gone = rustix::process::kill_process(process, rustix::process::Signal::KILL);
+    }
+    is_to_blame
 }
 
 fn text(tail: &Tail) -> String {

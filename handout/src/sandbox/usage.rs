@@ -10,6 +10,8 @@ use std::time::Duration;
 pub(super) struct Usage {
     /// Resident bytes. A page that two of them share counts twice.
     pub(super) memory: u64,
+    /// The resident bytes and the ID of the largest process.
+    pub(super) largest: (u64, u32),
     pub(super) threads: u64,
     /// User and system time, including that of reaped children.
     pub(super) cpu: Duration,
@@ -26,7 +28,9 @@ pub(super) fn of(root: u32) -> Usage {
     while let Some(id) = open.pop() {
         let folder = Path::new("/proc").join(id.to_string());
         let Some(process) = stat(&folder).filter(|_| seen.insert(id)) else { continue };
-        usage.memory += process.pages * rustix::param::page_size() as u64;
+        let resident = process.pages * rustix::param::page_size() as u64;
+        usage.memory += resident;
+        usage.largest = usage.largest.max((resident, id));
         usage.threads += process.threads;
         ticks += process.ticks;
         for task in fs::read_dir(folder.join("task")).into_iter().flatten().flatten() {

@@ -14,6 +14,7 @@ use crate::audit::audit;
 use crate::channel;
 use crate::context::{Context, HANDLER_TIME, Reporter};
 use crate::corpus;
+use crate::effort;
 use crate::failed::{Failed, Failure};
 use crate::judge_run;
 use crate::part::{Body, Part, Test};
@@ -47,6 +48,10 @@ pub(crate) fn main(part: &Part, child: Child) -> ExitCode {
         return ExitCode::from(NO_REQUEST);
     }
     portable::os::memory::lower_watched_limit(request.memory_mib << 20);
+    if let Some(bytes) = effort::resident_limit().filter(|bytes| *bytes < request.memory_mib << 20) {
+        // The grader would kill the process a little later, and then the failure could not name its cause.
+        let _the_grader_watches_too = portable::os::memory::watch(bytes);
+    }
     if request.may_be_canceled {
         exit_when_canceled(child.cancel.clone());
     }

@@ -44,9 +44,14 @@ pub(crate) fn modest_memory(settings: &Settings) -> Option<u64> {
     settings.max_memory.map(|bytes| (bytes / 3).min(granted / 4))
 }
 
-/// Returns the limit on the address space that this process has inherited, as from a grader.
+/// Returns the resident memory that a grader allows each test, in bytes.
+pub(crate) fn resident_limit() -> Option<u64> {
+    std::env::var("TESTKIT_MEMORY").ok()?.parse::<u64>().ok()?.checked_mul(1 << 20)
+}
+
+/// Returns the least limit that this process has inherited, on its resident memory or on its address space.
 pub(crate) fn granted_memory() -> Option<u64> {
-    portable::os::memory::address_space().hard
+    resident_limit().into_iter().chain(portable::os::memory::address_space().hard).min()
 }
 
 /// Searches. The result depends on no clock.

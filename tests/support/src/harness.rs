@@ -59,6 +59,7 @@ const INTERNAL: u8 = 70;
 /// | `TESTKIT_TIME=F` | a factor for all time limits |
 /// | `TESTKIT_CHANNEL=stdin` | the standard input is a socket to a grader, which reads the records there instead of files |
 /// | `TESTKIT_THREADS=N` | the number of threads of a search, and the most tests at a time |
+/// | `TESTKIT_MEMORY=MIB` | a lower limit on the resident memory of each test |
 /// | `TESTKIT_NOTES=1` | notes for the author of a test: prunes that cut nothing, messages never delivered, the situations of a guided test, … |
 /// | `TESTKIT_AUDIT=1` | for correct solutions: a test fails if an explaining rule fires in its last run or on the way to a goal |
 /// | `TESTKIT_HUNT=STRATEGY,SECONDS` | guided tests measure the time to a bug with `bfs`, `random` or `guided` |

@@ -72,6 +72,7 @@ impl Slot {
             ("TESTKIT_OUT", text(self.seen("out"))),
             ("TESTKIT_FAILURES", "off".to_owned()),
             ("TESTKIT_CHANNEL", "stdin".to_owned()),
+            ("TESTKIT_MEMORY", self.settings.limits.process_mib.to_string()),
             ("HOME", text(self.seen("tmp"))),
             ("TMPDIR", text(self.seen("tmp"))),
             ("CARGO_MANIFEST_DIR", text(self.seen("work").join(&suite.folder))),
