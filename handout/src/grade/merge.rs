@@ -7,14 +7,16 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 
-use crate::grade::downloads::Downloads;
-use crate::grade::grades::{Graded, Grading};
-use crate::grade::log::{self, Log};
+use crate::grade::marks;
+use crate::grade::marks::versions;
 use crate::grade::options::Outcome;
-use crate::grade::publish::{publish, tie_before_grading};
+use crate::grade::report::publish::{publish, tie_before_grading};
 use crate::grade::roster::Roster;
-use crate::grade::shard::{self, Shard};
-use crate::grade::{earlier, marks, versions};
+use crate::grade::store::downloads::Downloads;
+use crate::grade::store::earlier;
+use crate::grade::store::grades::{Graded, Grading};
+use crate::grade::store::log::{self, Log};
+use crate::grade::store::shard::{self, Shard};
 use crate::tree::Tree;
 
 /// The results of a shard.

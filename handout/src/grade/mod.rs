@@ -3,49 +3,18 @@
 //! Grading is a pipeline. The exam and the submissions are read, slots are prepared, each submission is graded in one, and its
 //! grade is appended to the log. The class is read from the log, completed by an earlier grading and by marks, and reported.
 
-mod build;
-mod class;
-mod cluster;
-mod dates;
-mod downloads;
-mod earlier;
-mod enrollment;
-mod exam;
-mod facts;
-mod grades;
 mod intake;
-mod late;
-mod lines;
-mod log;
-mod machine;
 mod marks;
 mod merge;
-mod names;
-mod one;
 mod options;
-mod origin;
-mod paste;
-mod pending;
-mod prepare;
-mod publish;
-mod questions;
-mod recipients;
 mod replay;
 mod report;
+mod review;
 mod roster;
-mod settle;
-mod shard;
-mod slot;
-mod stored;
-mod student;
-mod students;
+mod run;
+mod store;
 #[cfg(test)]
 mod tests;
-mod ties;
-mod time;
-mod traces;
-mod typed;
-mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -58,27 +27,27 @@ use crate::parallel;
 use crate::sandbox::Backend;
 use crate::sandbox::jail;
 
-pub(crate) use machine::is_suspect;
+pub(crate) use review::machine::is_suspect;
 
-use class::Class;
-use exam::Exam;
-use facts::Facts;
-use grades::{Conditions, Grading};
-use intake::{Course, Submission};
+use intake::{Course, Submission, dates};
 use marks::Marks;
-use one::Grader;
-use pending::Pending;
-use prepare::{Prepared, prepare};
-use publish::publish;
+use report::publish::publish;
 use roster::Roster;
+use run::exam::Exam;
+use run::facts::Facts;
+use run::one::Grader;
+use run::pending::Pending;
+use run::prepare::{self, Prepared, prepare};
+use store::class::Class;
+use store::grades::{Conditions, Grading};
 
-pub(crate) use grades::Shown;
 pub(crate) use intake::limits;
+pub(crate) use intake::origin::Platform;
 pub(crate) use merge::run as merge;
 pub(crate) use options::{Options, Outcome};
-pub(crate) use origin::Platform;
 pub(crate) use replay::Replay;
-pub(crate) use shard::Shard;
+pub(crate) use store::grades::Shown;
+pub(crate) use store::shard::Shard;
 
 /// Grades; returns true if every submission has a result.
 pub(crate) fn run(options: &Options) -> Result<bool> {

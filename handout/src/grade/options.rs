@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use format::Selection;
 
-use crate::grade::grades::Shown;
-use crate::grade::origin::Platform;
+use crate::grade::intake::origin::Platform;
 use crate::grade::roster::GradebookOptions;
-use crate::grade::shard::Shard;
+use crate::grade::store::grades::Shown;
+use crate::grade::store::shard::Shard;
 
 /// The options that `grade` and `mark` share: they change no result of a test.
 #[derive(Clone, Debug, Default, clap::Args)]

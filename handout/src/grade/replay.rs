@@ -8,13 +8,14 @@ use anyhow::{Context, Result, bail, ensure};
 use format::GradedTree;
 
 use crate::console::{note, say};
-use crate::grade::build::Builder;
-use crate::grade::exam::Exam;
 use crate::grade::intake::Content;
 use crate::grade::options::Options;
-use crate::grade::slot::{Built, Slot};
-use crate::grade::time::{Budget, Deadline};
-use crate::grade::{log, prepare};
+use crate::grade::run::build::Builder;
+use crate::grade::run::exam::Exam;
+use crate::grade::run::prepare;
+use crate::grade::run::slot::{Built, Slot};
+use crate::grade::run::time::{Budget, Deadline};
+use crate::grade::store::log;
 use crate::sandbox::{Backend, End, jail};
 use crate::tree::{File, Tree};
 

@@ -19,9 +19,10 @@ use jiff::{ToSpan, Zoned};
 use self::folder::work;
 use super::intake::Intake;
 use super::intake::tests::{COURSE, folder, zip};
-use super::questions::Question;
+use super::review::questions::Question;
+use super::review::students;
+use super::review::ties::Ties;
 use super::roster::GradebookOptions;
-use super::ties::Ties;
 use super::*;
 
 const FIRST_NAMES: [&str; 10] =

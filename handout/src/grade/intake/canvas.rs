@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::label::{Label, Labels, is_number, without_counter};
 use super::node::Entries;
-use crate::grade::origin::{Origin, Person};
+use crate::grade::intake::origin::{Origin, Person};
 
 /// The labels of a name if its first number is the user, and if it is the end of a group's name.
 type Readings = [Option<Label>; 2];

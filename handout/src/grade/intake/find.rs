@@ -14,7 +14,7 @@ use super::submission::{Submission, Upload};
 use super::unpack::{Kind, Unpacker};
 use super::{gradescope, platform};
 use crate::console::{listed, note};
-use crate::grade::origin::{Origin, Platform};
+use crate::grade::intake::origin::{Origin, Platform};
 
 /// Endings of files that are meant as submissions, whatever is in them.
 const ENDINGS: [&str; 13] = [

@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use saphyr_parser::{Event, Parser};
 
 use super::label::{Label, Labels};
-use crate::grade::origin::{Origin, Person};
+use crate::grade::intake::origin::{Origin, Person};
 
 /// The file beside the folders of an export.
 pub(super) const METADATA: &str = "submission_metadata.yml";

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::grade::origin::Origin;
+use crate::grade::intake::origin::Origin;
 
 /// See the module.
 #[derive(Clone, Debug, Default, PartialEq)]

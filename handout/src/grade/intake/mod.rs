@@ -4,6 +4,7 @@
 //! folders and archives alike, as the nodes of `node`.
 
 mod canvas;
+pub(super) mod dates;
 mod find;
 mod git;
 mod gradescope;
@@ -11,6 +12,7 @@ mod history;
 mod label;
 mod layout;
 mod node;
+pub(super) mod origin;
 mod platform;
 mod submission;
 #[cfg(test)]

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::label::{Label, Labels, is_number};
 use super::node::{Entries, MOODLE};
 use super::{canvas, git};
-use crate::grade::dates::Written;
-use crate::grade::origin::{Origin, Person, Platform};
+use crate::grade::intake::dates::Written;
+use crate::grade::intake::origin::{Origin, Person, Platform};
 
 /// Returns the platform of the entries in a folder, with the labels of those that it named. `uploads` counts the entries that are
 /// meant as submissions. Gradescope is recognized by its metadata instead.

@@ -12,8 +12,8 @@ use super::node::Node;
 use super::unpack::Kind;
 use super::{git, history};
 use crate::console::listed;
-use crate::grade::grades::Version;
-use crate::grade::origin::Origin;
+use crate::grade::intake::origin::Origin;
+use crate::grade::store::grades::Version;
 use crate::tree::{File, Tree};
 
 /// An entry of a download.

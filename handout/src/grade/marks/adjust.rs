@@ -8,13 +8,13 @@ use serde::Deserialize;
 use super::commit::{check_commit, doubt_about_age, doubts_without_commit};
 use super::{Applied, Fault, Marks};
 use crate::console::listed;
-use crate::grade::class::Class;
-use crate::grade::grades::{Adjustment, Graded, total};
-use crate::grade::late::{self, Clue, Clues, Rules, Ruling, Time};
-use crate::grade::names::{Names, Target};
-use crate::grade::origin::Origin;
-use crate::grade::typed::Typed;
-use crate::grade::versions::Comparison;
+use crate::grade::intake::origin::Origin;
+use crate::grade::marks::late::{self, Clue, Clues, Rules, Ruling, Time};
+use crate::grade::marks::names::{Names, Target};
+use crate::grade::marks::typed::Typed;
+use crate::grade::marks::versions::Comparison;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::{Adjustment, Graded, total};
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;

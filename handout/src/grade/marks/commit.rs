@@ -2,10 +2,10 @@
 
 use jiff::Zoned;
 
-use crate::grade::dates;
-use crate::grade::grades::Graded;
-use crate::grade::late::{Clue, Extension, Ruling};
-use crate::grade::origin::{Commit, NO_COMMIT};
+use crate::grade::intake::dates;
+use crate::grade::intake::origin::{Commit, NO_COMMIT};
+use crate::grade::marks::late::{Clue, Extension, Ruling};
+use crate::grade::store::grades::Graded;
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
 pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Applied, Fault};
-use crate::grade::grades::Graded;
-use crate::grade::names::Target;
+use crate::grade::marks::names::Target;
 use crate::grade::roster::{Matches, Roster};
+use crate::grade::store::grades::Graded;
 
 /// Makes each name that does not fit an error, unless all that it `meant` in an earlier run has left the class. Records what the others mean.
 pub(crate) fn check_names(

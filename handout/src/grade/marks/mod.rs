@@ -3,7 +3,11 @@
 
 mod adjust;
 mod commit;
+pub(super) mod late;
 pub(crate) mod misfits;
+pub(super) mod names;
+pub(super) mod typed;
+pub(super) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -16,12 +20,12 @@ use portable::titles::title;
 use serde::Deserialize;
 
 use crate::console::count;
-use crate::grade::class::Class;
-use crate::grade::cluster;
-use crate::grade::grades::{Graded, SuiteGrade};
-use crate::grade::late::Policy;
-use crate::grade::names::{Names, Target};
-use crate::grade::typed::Typed;
+use crate::grade::marks::late::Policy;
+use crate::grade::marks::names::{Names, Target};
+use crate::grade::marks::typed::Typed;
+use crate::grade::report::cluster;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::{Graded, SuiteGrade};
 use crate::results::Record;
 
 use adjust::{Award, Deduct, Extension, Submitted};
@@ -433,7 +437,7 @@ pub(crate) fn begin(class: &Class, out: &Path) -> Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::class;
+    use crate::grade::store::class;
 
     fn class() -> Class {
         class::tests::class(&[

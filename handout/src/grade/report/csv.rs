@@ -2,9 +2,9 @@
 
 use format::csv::row;
 
-use crate::grade::class::Class;
-use crate::grade::grades::total;
-use crate::grade::student::Student;
+use crate::grade::review::student::Student;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::total;
 
 pub(super) fn students(students: &[Student]) -> String {
     [row(Student::HEADINGS)].into_iter().chain(students.iter().map(|student| row(student.cells()))).collect()
@@ -65,7 +65,7 @@ pub(super) fn report(class: &Class, students: &[Student]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::class::tests::class;
+    use crate::grade::store::class::tests::class;
 
     #[test]
     fn hidden_tests_have_a_sum_of_their_own() {

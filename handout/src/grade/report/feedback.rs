@@ -9,10 +9,10 @@ use anyhow::{Context, Result};
 
 use super::gradescope;
 use crate::archive;
-use crate::grade::class::Class;
-use crate::grade::grades::{Graded, Grading, Visibility, cents, total};
-use crate::grade::origin::Origin;
-use crate::grade::recipients::Recipients;
+use crate::grade::intake::origin::Origin;
+use crate::grade::report::recipients::Recipients;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::{Graded, Grading, Visibility, cents, total};
 use crate::tree::{File, Tree};
 
 /// The zip's name, in the folder of results.
@@ -151,8 +151,8 @@ fn zip(files: &Tree) -> Result<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::class::tests::class;
-    use crate::grade::origin::Person;
+    use crate::grade::intake::origin::Person;
+    use crate::grade::store::class::tests::class;
 
     #[test]
     fn the_zip_is_named_like_the_download_and_lacks_hidden_tests() {

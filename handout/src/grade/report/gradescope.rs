@@ -9,8 +9,8 @@ use format::gradescope;
 use portable::titles::with_titles;
 use serde_json::{Value, json};
 
-use crate::grade::cluster;
-use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, total};
+use crate::grade::report::cluster;
+use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Visibility, total};
 use crate::results::Record;
 
 /// The largest part of a counterexample that is shown, in bytes and in lines.
@@ -211,7 +211,7 @@ fn beginning(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::grades::Worth;
+    use crate::grade::store::grades::Worth;
 
     const SECRET: &str = "t05_run_secret";
 

@@ -1,9 +1,12 @@
 //! The reports of a graded class, for people and for other programs.
 
+pub(super) mod cluster;
 mod csv;
 mod feedback;
 mod gradescope;
 mod html;
+pub(super) mod publish;
+pub(super) mod recipients;
 
 use std::fmt::Write;
 use std::fs;
@@ -14,12 +17,11 @@ use format::junit;
 use portable::titles::title;
 
 use crate::console::count;
-use crate::grade::class::{self, Class};
-use crate::grade::cluster;
-use crate::grade::grades::{Graded, Grading};
-use crate::grade::questions::Question;
-use crate::grade::recipients::Recipients;
-use crate::grade::student::Student;
+use crate::grade::report::recipients::Recipients;
+use crate::grade::review::questions::Question;
+use crate::grade::review::student::Student;
+use crate::grade::store::class::{self, Class};
+use crate::grade::store::grades::{Graded, Grading};
 
 pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
 
@@ -136,7 +138,7 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::log;
+    use crate::grade::store::log;
 
     /// Other programs read these files.
     #[test]

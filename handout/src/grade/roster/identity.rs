@@ -2,7 +2,7 @@
 
 use super::index::{Hit, Index, Key, squeezed};
 use super::table::{Role, Table, words};
-use crate::grade::origin::{Origin, Person};
+use crate::grade::intake::origin::{Origin, Person};
 
 /// A roster, for finding people in it.
 #[derive(Clone, Copy)]

@@ -12,7 +12,7 @@ use super::column::{self, Column};
 use super::history::{Cells, History};
 use super::table::{Role, Table};
 use super::{GRADEBOOK, Gradebook, GradebookOptions, Roster, normal};
-use crate::grade::stored;
+use crate::grade::store::stored;
 
 /// The file that keeps the roster in a folder of results.
 const KEPT: &str = "roster.json";

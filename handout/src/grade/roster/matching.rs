@@ -6,9 +6,9 @@ use super::identity::People;
 use super::index::{Hit, Key, Rows};
 use super::table::Role;
 use crate::console::listed;
-use crate::grade::grades::Graded;
-use crate::grade::names::Target;
-use crate::grade::typed::Typed;
+use crate::grade::marks::names::Target;
+use crate::grade::marks::typed::Typed;
+use crate::grade::store::grades::Graded;
 
 /// The submissions of the students in a roster.
 #[derive(Debug, Default)]

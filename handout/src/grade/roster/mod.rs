@@ -16,11 +16,11 @@ use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
 
-use crate::grade::dates::{self, Written};
-use crate::grade::grades::{Graded, cents};
-use crate::grade::late::{Clue, Clues, Extension, Time};
-use crate::grade::origin::Person;
-use crate::grade::typed::Typed;
+use crate::grade::intake::dates::{self, Written};
+use crate::grade::intake::origin::Person;
+use crate::grade::marks::late::{Clue, Clues, Extension, Time};
+use crate::grade::marks::typed::Typed;
+use crate::grade::store::grades::{Graded, cents};
 
 use column::Column;
 use history::{Cells, History};

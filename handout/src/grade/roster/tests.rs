@@ -1,9 +1,10 @@
 //! Rosters of each platform, and their gradebooks.
 
 use super::*;
-use crate::grade::origin::{Origin, Person};
-use crate::grade::ties::Ties;
-use crate::grade::{class, students};
+use crate::grade::intake::origin::{Origin, Person};
+use crate::grade::review::students;
+use crate::grade::review::ties::Ties;
+use crate::grade::store::class;
 
 /// Returns the gradebook and its problems, for submissions that earn 1, 2, … of 5 points.
 fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], marks: &str) -> String {

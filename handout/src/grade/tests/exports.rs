@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::folder::{CANVAS, Folder};
-use crate::grade::facts::Facts;
+use crate::grade::run::facts::Facts;
 
 fn export(a: &str, b: &str) -> String {
     format!("{CANVAS},Lab (7)\nA,1,a,X,{a}\nB,2,b,X,{b}")

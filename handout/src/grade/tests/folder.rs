@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 use clap::Parser;
 use format::Judgement;
 
-use crate::grade::class::Class;
-use crate::grade::facts::Facts;
-use crate::grade::grades::{Graded, Grading, SuiteGrade, Worth};
 use crate::grade::intake::Submission;
 use crate::grade::intake::tests::{COURSE, folder, zip};
-use crate::grade::one::Task;
 use crate::grade::options::{Options, Outcome};
-use crate::grade::pending::Pending;
-use crate::grade::publish::publish;
-use crate::grade::questions::Question;
+use crate::grade::report::publish::publish;
+use crate::grade::review::questions::Question;
 use crate::grade::roster::Roster;
-use crate::grade::shard::Shard;
+use crate::grade::run::facts::Facts;
+use crate::grade::run::one::Task;
+use crate::grade::run::pending::Pending;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Worth};
+use crate::grade::store::shard::Shard;
 use crate::results::Record;
 
 pub(super) const LATE: &str =

@@ -3,8 +3,8 @@
 use std::fs;
 
 use super::folder::{Folder, LATE};
-use crate::grade::facts::Facts;
 use crate::grade::options::Outcome;
+use crate::grade::run::facts::Facts;
 use crate::grade::{mark, merge};
 
 const ROSTER: &str = "id,submitted\na,2026-02-11 12:00\nb,2026-02-10 12:00";

@@ -5,8 +5,8 @@ use std::fs;
 use super::folder::{CANVAS, Folder, LATE, download};
 use super::repositories::clones;
 use super::sources::gradescope;
-use crate::grade::facts::Facts;
 use crate::grade::merge;
+use crate::grade::run::facts::Facts;
 
 const PUNCTUAL: &str = "Lab_a_attempt_2026-02-10-12-00-00_a.zip";
 const TWO_DAYS_LATE: &str = "Lab_a_attempt_2026-02-12-12-00-00_a.zip";

@@ -10,9 +10,9 @@ use super::folder::{Folder, LATE};
 use super::repositories::clones;
 use super::{Dice, Term};
 use crate::grade::Platform;
-use crate::grade::grades::LACKING;
 use crate::grade::intake::tests::zip;
-use crate::grade::questions::asks_to_resume;
+use crate::grade::review::questions::asks_to_resume;
+use crate::grade::store::grades::LACKING;
 
 const STEPS: usize = 10;
 

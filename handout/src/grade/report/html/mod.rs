@@ -9,11 +9,11 @@ use format::Judgement;
 use portable::titles::{title, with_titles};
 
 use crate::console::count;
-use crate::grade::class::{Alike, Class};
-use crate::grade::cluster::{self, Cluster};
-use crate::grade::grades::{Graded, cause};
-use crate::grade::questions::Question;
-use crate::grade::student::Student;
+use crate::grade::report::cluster::{self, Cluster};
+use crate::grade::review::questions::Question;
+use crate::grade::review::student::Student;
+use crate::grade::store::class::{Alike, Class};
+use crate::grade::store::grades::{Graded, cause};
 use crate::results::Record;
 
 pub(super) use submission::page as submission;

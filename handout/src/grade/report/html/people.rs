@@ -5,9 +5,9 @@ use std::fmt::Write;
 
 use super::{address, escaped, submission_link};
 use crate::console::count;
-use crate::grade::grades::cents;
-use crate::grade::questions::Question;
-use crate::grade::student::Student;
+use crate::grade::review::questions::Question;
+use crate::grade::review::student::Student;
+use crate::grade::store::grades::cents;
 
 /// Escapes a message, and sets its parts between backticks as code.
 fn message(text: &str) -> String {

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::{STYLE, escaped, outcome, remarks, replay, said, trace_links};
-use crate::grade::grades::{Graded, Grading, cause};
+use crate::grade::store::grades::{Graded, Grading, cause};
 
 /// Returns the page.
 pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> String {

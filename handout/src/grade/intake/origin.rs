@@ -1,0 +1,136 @@
+//! The origin of a submission, as far as its download tells: the authors, the time, and the uploads.
+
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use crate::grade::intake::dates::Written;
+
+/// The source of a download, which decides how the names in it are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub(crate) enum Platform {
+    Canvas,
+    Moodle,
+    Gradescope,
+    Brightspace,
+    Blackboard,
+    #[value(alias = "classroom", alias = "github")]
+    Git,
+    Plain,
+}
+
+/// See the module.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Origin {
+    /// The folder or archive in which it was found.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) download: String,
+    /// The names of its uploads. Older gradings and their marks call the submission so.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) uploads: Vec<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) people: Vec<Person>,
+    /// Whether it is late, by the platform or by the late policy.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) late: bool,
+    /// The time, as the platform wrote it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) at: Option<String>,
+    /// Canvas's number of the file; later files have higher ones.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) attachment: Option<u64>,
+    /// The name that the student gave to Canvas's file.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) file: String,
+    /// Canvas's user and attachment, if the name of the upload can be read in a second way.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) other_reading: Option<(u64, u64)>,
+    /// The commit that is graded, if `--deadline` chose one.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) commit: Option<Commit>,
+}
+
+/// The refusal of a repository whose first commit is too late.
+pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
+
+/// The last commit before a deadline. Times are Unix times.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Commit {
+    pub(crate) id: String,
+    pub(crate) time: i64,
+    /// The earliest time of a later commit.
+    pub(crate) next: Option<i64>,
+    /// The time of an earlier commit with the same graded files.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) unchanged_since: Option<i64>,
+    /// Whether the clone lacks some of the history.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_shallow: bool,
+}
+
+/// An author, or a team that the platform treats as one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Person {
+    pub(crate) name: String,
+    /// Student numbers, e-mail addresses and logins.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) ids: Vec<String>,
+    /// Canvas's user ID.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) canvas: Option<u64>,
+    /// Moodle's participant number, which differs from assignment to assignment.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) moodle: Option<u64>,
+    /// Brightspace's internal user ID, which no export has.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) brightspace: Option<u64>,
+}
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+impl Origin {
+    pub(crate) fn of(person: Person) -> Self {
+        Self { people: vec![person], ..Self::default() }
+    }
+
+    /// Returns a key that is larger for a later upload, if the platform tells.
+    pub(crate) fn order(&self) -> (Option<i64>, Option<u64>) {
+        let at = self.at.as_deref().and_then(|at| Written::parse(at).ok()?.range(&TimeZone::UTC).ok());
+        (at.map(|[first, _]| first.as_second()), self.attachment)
+    }
+
+    /// Returns the course platform that named the upload. Repositories and plain names have none.
+    pub(crate) fn platform(&self) -> Option<Platform> {
+        let person = self.people.first()?;
+        let signs = [
+            (Platform::Canvas, person.canvas.or(self.attachment).is_some()),
+            (Platform::Moodle, person.moodle.is_some()),
+            (Platform::Brightspace, person.brightspace.is_some()),
+            (Platform::Blackboard, self.at.is_some() && person.ids.contains(&person.name)),
+            (Platform::Gradescope, self.at.is_some()),
+        ];
+        signs.into_iter().find_map(|(platform, fits)| fits.then_some(platform))
+    }
+
+    /// Returns whether the download may have earlier work too.
+    pub(crate) fn has_history(&self) -> bool {
+        self.commit.is_some() || self.at.is_some() && self.uploads.len() > 1
+    }
+
+    /// Returns whether the download alone tells how late the upload is.
+    pub(crate) fn is_dated(&self) -> bool {
+        self.at.is_some() || self.commit.is_some() || self.attachment.is_some() && !self.late
+    }
+
+    /// Returns the other names by which instructors may refer to the submission.
+    pub(crate) fn aliases(&self) -> impl Iterator<Item = String> {
+        let of_people = self.people.iter().flat_map(|person| {
+            let numbers = person.canvas.iter().chain(&person.moodle).map(u64::to_string);
+            numbers.chain(person.ids.iter().chain([&person.name]).cloned())
+        });
+        self.uploads.iter().cloned().chain(of_people)
+    }
+}

@@ -1,0 +1,217 @@
+//! Writes all reports of a folder of results. They are a function of its log, its earlier grading, its marks, its roster and their ties.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Instant;
+
+use anyhow::Result;
+
+use crate::console::{count, listed, note, say};
+use crate::grade::marks::names::Target;
+use crate::grade::marks::{self, Applied, Fault, Marks};
+use crate::grade::report;
+use crate::grade::review::questions::Question;
+use crate::grade::review::student::Student;
+use crate::grade::review::students::{self, Decided};
+use crate::grade::review::ties::Ties;
+use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
+use crate::grade::store::class::Class;
+use crate::grade::store::downloads::Downloads;
+use crate::grade::store::{log, shard};
+
+/// A class whose reports are written, or withheld.
+#[derive(Debug)]
+pub(crate) struct Published<'a> {
+    out: &'a Path,
+    pub(crate) class: Class,
+    pub(crate) marks: Applied,
+    students: Vec<Student>,
+    gradebook: Option<Gradebook>,
+    /// The things that need a person.
+    pub(crate) attention: Vec<Question>,
+    pub(crate) warnings: Vec<String>,
+    /// Whether no report was written, because of an error in the marks.
+    pub(crate) is_withheld: bool,
+}
+
+/// Writes the reports, unless the marks have an error.
+pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Published<'a>> {
+    let mut class = Class::read(out)?;
+    let decisions = Marks::read(out)?.unwrap_or_default();
+    let waiting = waiting(&class, out, &decisions);
+    // The roster and the marks fit once all shards are merged.
+    let is_whole = class.grading.shard.is_none();
+    let mut ties = Ties::read(out)?;
+    let downloads = Downloads::read(&[out])?;
+    downloads.add_earlier_work(&mut class.graded);
+    let Decided { mut students, marks, gradebook, recipients, mut attention, asked } =
+        students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
+    for (text, names) in downloads.all_questions(&class.graded) {
+        let rows = roster.iter().flat_map(|roster| names.iter().flat_map(|name| roster.rows_named(name).0));
+        let question = Question::unless_settled(text, &decisions);
+        attention.extend(question.map(|question| question.about_rows(&rows.collect(), &mut students)));
+    }
+    let others =
+        forgotten_options(&class).into_iter().chain(roster.into_iter().flat_map(Roster::lost_columns));
+    attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
+    downloads.write(out)?;
+
+    let warnings = warnings(&class, roster, &decisions, &marks);
+    let is_withheld = match marks.fault {
+        Some(Fault::Invalid) => true,
+        // A first grading may lack students or tests that the marks name, and has no gradebook to spoil.
+        Some(Fault::Unfit) => out.join(GRADEBOOK).exists(),
+        None => false,
+    };
+    if is_withheld {
+        // `mark` finishes this run, and needs its roster for that.
+        roster.map(|roster| roster.keep(out, None)).transpose()?;
+        return Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld });
+    }
+
+    if is_whole {
+        ties.asked = Some(asked);
+        ties.write(out)?;
+        attention.extend(waiting);
+    }
+    roster.map(|roster| roster.keep(out, gradebook.as_ref())).transpose()?;
+    if let Some(book) = &gradebook {
+        report::save(&out.join(GRADEBOOK), &book.csv)?;
+    }
+    report::write(&class, &students, &recipients, &attention, out)?;
+    Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld })
+}
+
+/// Returns the warnings that `reasons` does not settle, each after the name of its submission or student.
+fn warnings(class: &Class, roster: Option<&Roster>, marks: &Marks, applied: &Applied) -> Vec<String> {
+    let name = |target: Target| match target {
+        Target::Submission(at) => class.graded[at].name.clone(),
+        Target::Absent(row) => roster.map(|roster| roster.student(row)).unwrap_or_default(),
+    };
+    let open = applied.warnings.iter().filter(|(_, text)| !marks.settles(text));
+    open.map(|(target, text)| format!("{}: {text}", listed([name(*target)]))).collect()
+}
+
+/// Returns a question for each submission that has no result yet.
+fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
+    let graded = class.graded.iter().flat_map(|graded| graded.origin.uploads.iter().chain([&graded.name]));
+    let graded: BTreeSet<String> = graded.cloned().collect();
+    // Older folders do not list their class.
+    let found = shard::read_class(folder).unwrap_or_default();
+    let interrupted = found
+        .difference(&graded)
+        .map(|name| Question::new(format!("{name}: has no result here; grade it with --resume")));
+    // A regrade may cover only some students.
+    let earlier = class.earlier.iter().flat_map(|earlier| earlier.names());
+    let lacking = earlier.filter(|name| !graded.contains(name) && !found.contains(name));
+    let lacking = lacking.map(|name| {
+        format!("only the earlier grading has {name}; grade it with --resume, unless it was withdrawn")
+    });
+    interrupted.chain(lacking.filter_map(|text| Question::unless_settled(text, marks))).collect()
+}
+
+/// Returns a doubt for each option that a regrade seems to have lost.
+fn forgotten_options(class: &Class) -> Vec<String> {
+    let Some(earlier) = &class.earlier else { return Vec::new() };
+    let (old, new) = (&earlier.grading, &class.grading);
+    let [had_seed, has_seed] =
+        [old, new].map(|grading| grading.conditions.as_ref().is_some_and(|all| all.seed.is_some()));
+    let options = [
+        (
+            old.hides() && !new.hides() || old.hidden.is_some() && new.hidden.is_none(),
+            "hidden tests",
+            "--hidden",
+        ),
+        (had_seed && !has_seed, "a seed", "--seed"),
+        (!old.suites.keys().eq(new.suites.keys()), "other suites", "--suites"),
+    ];
+    let lost = options.into_iter().filter(|(is_lost, ..)| *is_lost);
+    lost.map(|(_, what, option)| format!("the earlier grading had {what}, so `{option}` may be missing"))
+        .collect()
+}
+
+/// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results
+/// takes the ties of the `earlier` one.
+pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<()> {
+    // Opening the log reports any damage.
+    let has_log = |folder: &&Path| log::read(&folder.join(log::FILE)).is_ok();
+    let Some(from) = [out].into_iter().chain(earlier).find(has_log) else { return Ok(()) };
+    let (mut class, mut ties) = (Class::read(from)?, Ties::read(from)?);
+    if class.grading.shard.is_none() {
+        let (marks, roster) =
+            (Marks::read(from)?.unwrap_or_default(), Roster::read(&GradebookOptions::default(), &[from])?);
+        let is_complete = waiting(&class, from, &marks).is_empty();
+        students::decide(&mut class, &marks, roster.as_ref(), &mut ties, is_complete)?;
+    }
+    ties.write(out)
+}
+
+impl Published<'_> {
+    /// Prints the end of a grading, and returns like [`conclude`](Self::conclude).
+    pub(crate) fn summarize(&self, started: Instant, strict: bool) -> bool {
+        if self.is_withheld {
+            self.explain_withholding();
+            return !strict;
+        }
+
+        say(report::summary(&self.class, started.elapsed().as_secs()).trim_end());
+        self.conclude(strict)
+    }
+
+    /// Prints the problems of the marks, and the files that were not written because of them.
+    pub(crate) fn explain_withholding(&self) {
+        for problem in &self.marks.problems {
+            say(format!("FAIL  {problem}"));
+        }
+
+        let gradebook = self.gradebook.as_ref().map(|_| format!("{GRADEBOOK}, ")).unwrap_or_default();
+        note(format!(
+            "error: `{}` has an error, so {gradebook}grades.csv and the class's other reports were not written",
+            self.out.join(marks::FILE).display()
+        ));
+        note(format!(
+            "the test results are kept; correct the file, and run `mark` on `{}`",
+            self.out.display()
+        ));
+    }
+
+    /// Prints the things that need a person, and the places of the reports. Returns false if there are some and `strict` is set.
+    pub(crate) fn conclude(&self, strict: bool) -> bool {
+        for warning in &self.warnings {
+            say(format!("warning: {warning}"));
+        }
+        say(format!("needs a person: {}", self.attention.len()));
+        for question in &self.attention {
+            say(format!("  {}", question.line().replace('\n', "\\n")));
+            for line in question.answer.lines() {
+                say(format!("      {line}"));
+            }
+        }
+        if self.attention.iter().any(|question| !question.answer.is_empty()) {
+            let file = self.out.join(marks::FILE);
+            say(format!("once you have checked a case, add its lines to {} and run `mark`", file.display()));
+        }
+        if let Some(Gradebook { column, read, .. }) = &self.gradebook {
+            say(format!("columns read from the roster: {}", listed(read)));
+            let absent: Vec<&str> =
+                self.students.iter().filter(|one| one.is_absent).map(|one| one.name.as_str()).collect();
+            if !absent.is_empty() {
+                say(format!("{} without a submission: {}", count(absent.len(), "student"), listed(absent)));
+            }
+            say(format!("the gradebook: {} ({column})", self.out.join(GRADEBOOK).display()));
+        }
+        let feedback = self.out.join(report::FEEDBACK);
+        if feedback.exists() {
+            say(format!("the feedback to upload: {}", feedback.display()));
+        }
+        let by_group = self.out.join(report::GROUP_FEEDBACK);
+        if by_group.exists() {
+            say(format!(
+                "warning: some versions of Moodle need {} for teams; check the names on its confirmation page",
+                by_group.display()
+            ));
+        }
+        say(format!("the class: {}", self.out.join("index.html").display()));
+        !strict || self.attention.is_empty()
+    }
+}

@@ -1,0 +1,275 @@
+//! Ties each mark, and each time in the roster, to the upload that it was about.
+//!
+//! Neither names an upload, only a student. So the folder of results remembers the student's uploads at the time when a statement
+//! first appeared. The statement is stale once they differ, and until it is changed or made once more. A review is also tied
+//! to the questions in the last report before it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use crate::grade::intake::dates::Written;
+use crate::grade::marks::Marks;
+use crate::grade::marks::late::{Ruling, Time};
+use crate::grade::marks::names::{Names, Target};
+use crate::grade::marks::versions::is_shortfall;
+use crate::grade::review::enrollment::Team;
+use crate::grade::roster::{Entry, Matches, Roster};
+use crate::grade::store::grades::Graded;
+use crate::grade::store::stored;
+
+/// The file's name, in the folder of results.
+const FILE: &str = "ties.json";
+const SCHEMA: u32 = 1;
+
+pub(crate) type Asked = BTreeMap<String, BTreeSet<String>>;
+
+/// See the module.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Ties {
+    schema: u32,
+    statements: BTreeMap<String, Tie>,
+    /// The questions about each submission or student at the last report, answered or not. Older folders lack them.
+    #[serde(default)]
+    pub(crate) asked: Option<Asked>,
+    /// For each submission with a `[[team]]`, the rows that it matched by itself when that was written.
+    #[serde(default)]
+    pub(crate) authors: BTreeMap<String, BTreeSet<String>>,
+    /// By student.
+    #[serde(default)]
+    pub(crate) teams: BTreeMap<String, Team>,
+    /// The rows and submissions that each name in the marks meant when it last fitted.
+    #[serde(default)]
+    pub(crate) meant: BTreeMap<String, BTreeSet<String>>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Tie {
+    /// The number of times that the statement is made.
+    count: usize,
+    /// The things that it may be about, one a line.
+    about: String,
+    /// The questions that a review answers, or that an award may answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    answers: Option<BTreeSet<String>>,
+}
+
+/// The statements that were about other uploads.
+#[derive(Debug, Default)]
+pub(crate) struct Stale {
+    /// The names in `[[reviewed]]` whose reviews no longer count.
+    pub(crate) reviews: BTreeSet<String>,
+    /// The doubts about all other statements, which still apply.
+    pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
+    /// The time that the column `submitted` first had for the files of a submission, if it has another now.
+    pub(crate) first_times: BTreeMap<usize, String>,
+}
+
+impl Ties {
+    /// Reads the ties in a folder of results, which may have none.
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
+        let path = folder.join(FILE);
+        if !path.exists() {
+            return Ok(Self::default());
+        }
+        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+        ensure!(
+            format::newer_schema(&text, SCHEMA).is_none(),
+            "`{FILE}` has a newer format; use a newer version of this program"
+        );
+        serde_json::from_str(&text).with_context(|| {
+            format!(
+                "`{}` is damaged; without it, all marks count as being about the current uploads",
+                path.display()
+            )
+        })
+    }
+
+    pub(crate) fn write(self, folder: &Path) -> Result<()> {
+        stored::write(&folder.join(FILE), &Self { schema: SCHEMA, ..self })
+    }
+
+    /// Returns the questions that the review of a name answers: those that had been asked about its subjects when it was written.
+    /// Without a record of these, they are the `presumed` ones.
+    pub(crate) fn answers(
+        &mut self,
+        name: &str,
+        subjects: &[String],
+        presumed: &Asked,
+    ) -> Option<&mut BTreeSet<String>> {
+        let asked = self.asked.as_ref().unwrap_or(presumed);
+        let questions =
+            || subjects.iter().filter_map(|subject| asked.get(subject)).flatten().cloned().collect();
+        Some(self.statements.get_mut(&statement("reviewed", "", name))?.answers.get_or_insert_with(questions))
+    }
+
+    /// Returns the submissions with an award that was written while earlier work earned more, if that difference has changed since.
+    pub(crate) fn outdated_awards(
+        &mut self,
+        marks: &Marks,
+        names: &Names,
+        class: &[Graded],
+        rulings: &[Ruling],
+    ) -> Vec<Target> {
+        let is_outdated = |(table, content, name): (&str, String, &str)| {
+            let tie =
+                self.statements.get_mut(&statement(table, &content, name)).filter(|_| table == "award")?;
+            let at = names.submission(name).ok()?;
+            let asked = self.asked.iter().filter_map(|asked| asked.get(&class[at].name)).flatten();
+            let then = tie
+                .answers
+                .get_or_insert_with(|| asked.filter(|doubt| is_shortfall(doubt)).cloned().collect());
+            then.iter().any(|doubt| !rulings[at].doubts.contains(doubt)).then_some(Target::Submission(at))
+        };
+        marks.statements().into_keys().filter_map(is_outdated).collect()
+    }
+
+    /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.
+    pub(crate) fn update(&mut self, uploads: Uploads<'_>, marks: &Marks, names: &Names) -> Stale {
+        let old = std::mem::take(&mut self.statements);
+        let mut update = Update { old, new: &mut self.statements, uploads, stale: Stale::default() };
+        update.marks(marks, names);
+        if let Some((roster, matches)) = uploads.matched {
+            let stated = marks.with_stated_time(names);
+            for (row, entry) in &matches.entries {
+                let is_uploader = entry.submission.is_some_and(|at| entry.own.contains_key(&at));
+                let has_a_say = is_uploader || entry.own.is_empty() && !roster.times(*row).is_empty();
+                let is_time_used =
+                    has_a_say && marks.has_late_policy() && !stated.contains(&matches.target(*row));
+                update.row(roster, *row, entry, is_time_used);
+            }
+        }
+        update.stale
+    }
+}
+
+/// The current uploads of a class.
+#[derive(Clone, Copy)]
+pub(crate) struct Uploads<'a> {
+    pub(crate) class: &'a [Graded],
+    pub(crate) matched: Option<(&'a Roster, &'a Matches)>,
+    /// Whether all are graded, so that the other students have none.
+    pub(crate) is_complete: bool,
+}
+
+impl Uploads<'_> {
+    /// Returns the hashes of the submissions that count for no student, one a line, if they are known.
+    fn unmatched(self) -> Option<String> {
+        let (_, matches) = self.matched.filter(|_| self.is_complete)?;
+        let counted: BTreeSet<usize> =
+            matches.entries.values().filter_map(|entry| entry.submission).collect();
+        let others = (0..self.class.len()).filter(|at| !counted.contains(at));
+        Some(Vec::from_iter(others.map(|at| &*self.class[at].hash)).join("\n"))
+    }
+
+    /// Returns a hash of everything that some students have uploaded, if that is known.
+    fn of(self, targets: &BTreeSet<Target>) -> Option<String> {
+        let mut all = BTreeSet::new();
+        for target in targets {
+            let Target::Submission(at) = *target else { continue };
+            let members = self.matched.into_iter().flat_map(|(_, matches)| matches.members(at));
+            all.extend(members.flat_map(|(_, entry)| &entry.candidates).chain([&at]));
+        }
+        let each = all.iter().map(|at: &usize| &self.class[*at]);
+        let each = Vec::from_iter(
+            each.map(|one| (&one.hash, &one.refused, &one.origin.uploads, one.origin.order())),
+        );
+        (self.is_complete || !all.is_empty())
+            .then(|| format::hash(serde_json::json!(each).to_string().as_bytes()))
+    }
+}
+
+struct Update<'a> {
+    old: BTreeMap<String, Tie>,
+    new: &'a mut BTreeMap<String, Tie>,
+    uploads: Uploads<'a>,
+    stale: Stale,
+}
+
+impl Update<'_> {
+    /// Returns whether a statement was about something else. While its subject is unknown, its tie stays as it is.
+    fn is_stale(&mut self, statement: String, count: usize, now: Option<String>) -> bool {
+        let old = self.old.get(&statement).filter(|tie| tie.count >= count);
+        let Some(about) = old.map(|tie| &tie.about).or(now.as_ref()).cloned() else { return false };
+        let is_stale = now.is_some_and(|now| now != about && about.lines().all(|one| one != now));
+        self.new.insert(statement, Tie { count, about, answers: old.and_then(|tie| tie.answers.clone()) });
+        is_stale
+    }
+
+    fn doubt(&mut self, target: Target, doubt: &str) {
+        self.stale.doubts.entry(target).or_default().insert(doubt.to_owned());
+    }
+
+    fn marks(&mut self, marks: &Marks, names: &Names) {
+        for ((table, content, name), count) in marks.statements() {
+            let targets = names.students(name).ok();
+            let now = targets.as_ref().and_then(|targets| self.uploads.of(targets));
+            if !self.is_stale(statement(table, &content, name), count, now) {
+                continue;
+            }
+            if table == "reviewed" {
+                self.stale.reviews.insert(name.to_owned());
+                continue;
+            }
+            for target in targets.into_iter().flatten() {
+                self.doubt(
+                    target,
+                    &format!("the upload has changed since its `[[{table}]]`, which still applies"),
+                );
+            }
+        }
+    }
+
+    /// Checks that a row's time and its upload change together.
+    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, is_time_used: bool) {
+        let (key, times) = (roster.key(row), roster.times(row));
+        if times.is_empty() && !roster.is_on_time_by_default() {
+            return;
+        }
+        let texts = times.iter().filter_map(|clue| match &clue.value {
+            Time::At(text) => Some(instant(text)),
+            Time::Days(text) | Time::Lateness(text) => Some(text.clone()),
+            Time::Delay(..) | Time::Punctual | Time::Late => None,
+        });
+        let time = format!("time {}: {key}", Vec::from_iter(texts).join(", "));
+        let Some(at) = entry.submission else {
+            // Otherwise the time is about an upload that has yet to be downloaded.
+            let is_about_download =
+                entry.problem.is_some() || times.iter().all(|clue| is_no_delay(&clue.value));
+            self.is_stale(time, 1, self.uploads.unmatched().filter(|_| is_about_download));
+            return;
+        };
+        let (Graded { hash, origin, .. }, target) = (&self.uploads.class[at], Target::Submission(at));
+        // Whichever of the two has changed alone stays untied, so that the other can catch up.
+        if self.is_stale(time.clone(), 1, Some(hash.clone())) {
+            if is_time_used && !origin.is_dated() {
+                self.doubt(target, "the upload has changed, but its time in the roster has not");
+            }
+        } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
+            self.new.remove(&time);
+            self.doubt(target, "the roster shows a new upload, but the download has the same files");
+        } else if is_time_used && !origin.is_dated() {
+            let files = format!("files {hash}: {key}");
+            if self.is_stale(files.clone(), 1, roster.submitted(row).map(str::to_owned)) {
+                self.stale.first_times.insert(at, self.new[&files].about.clone());
+            }
+        }
+    }
+}
+
+fn statement(table: &str, content: &str, name: &str) -> String {
+    format!("{table} {content}: {name}")
+}
+
+fn is_no_delay(time: &Time) -> bool {
+    matches!(time, Time::Days(text) | Time::Lateness(text) if text.chars().all(|c| "0:.,".contains(c)))
+}
+
+/// Returns the same text for each spelling of a time, since spreadsheets change that.
+fn instant(text: &str) -> String {
+    let range = Written::parse(text).and_then(|written| written.range(&TimeZone::UTC));
+    range.map_or_else(|_| text.to_owned(), |[first, _]| first.to_string())
+}

@@ -1,0 +1,103 @@
+//! The facts that a run of `grade` begins with: its options, completed by what earlier runs knew.
+
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use jiff::Zoned;
+
+use crate::grade::intake::{self, Course, Intake, Submission};
+use crate::grade::marks::late;
+use crate::grade::marks::{self, Marks};
+use crate::grade::options::Options;
+use crate::grade::review::students;
+use crate::grade::roster::Roster;
+use crate::grade::store::earlier::Earlier;
+use crate::grade::store::grades::Graded;
+use crate::grade::store::log;
+use crate::parallel;
+
+/// See the module.
+#[derive(Debug)]
+pub(crate) struct Facts<'a> {
+    pub(crate) options: &'a Options,
+    pub(crate) earlier: Option<Earlier>,
+    pub(crate) marks: Marks,
+    pub(crate) roster: Option<Roster>,
+    pub(crate) deadline: Option<Zoned>,
+}
+
+impl<'a> Facts<'a> {
+    pub(crate) fn read(options: &'a Options) -> Result<Self> {
+        let out = &options.out;
+        // Opening the log reports any damage.
+        let resumed = log::read(&out.join(log::FILE)).ok().map(|(grading, _)| grading);
+        let earlier = match &options.since {
+            Some(path) => Some(Earlier::read(path, options.is_partial())?),
+            None if resumed.is_some() => Earlier::kept(out)?,
+            None => None,
+        };
+        // They are copied only when the log begins, so that a failed run leaves no copy that can become outdated.
+        let marks = match (Marks::read(out)?, &earlier) {
+            (None, Some(earlier)) if options.since.is_some() => Marks::read(&earlier.folder)?,
+            (own, _) => own,
+        };
+        let marks = marks.unwrap_or_default();
+        let before = earlier.as_ref().map(|earlier| resumed.as_ref().unwrap_or(&earlier.grading));
+        let deadline = match (&options.deadline, before.and_then(|grading| grading.deadline.as_ref())) {
+            (Some(text), _) => Some(marks.deadline(text).context("`--deadline`")?),
+            (None, Some(text)) => Some(text.parse().context("the earlier grading's `--deadline`")?),
+            (None, None) => None,
+        };
+        let facts = Self { options, earlier, marks, roster: None, deadline };
+        Ok(Self { roster: Roster::read(&options.outcome.gradebook, &facts.folders())?, ..facts })
+    }
+
+    /// Returns the folder of results, and then that of the earlier grading.
+    pub(crate) fn folders(&self) -> Vec<&Path> {
+        [&*self.options.out]
+            .into_iter()
+            .chain(self.earlier.as_ref().map(|earlier| &*earlier.folder))
+            .collect()
+    }
+
+    /// Returns the earlier grading, if only some of its tests are graded again.
+    pub(crate) fn completing(&self) -> Option<&Earlier> {
+        self.earlier.as_ref().filter(|earlier| earlier.completes)
+    }
+
+    /// Finds the submissions of the whole class.
+    pub(crate) fn intake(&self, course: &Course) -> Result<Intake> {
+        let options = self.options;
+        if options.single {
+            return intake::single(&options.submissions, course);
+        }
+        let given = [&options.outcome.gradebook.roster, &options.handout, &options.hidden];
+        let mut own = self.folders();
+        own.extend(given.into_iter().filter_map(Option::as_deref));
+        intake::find(&options.submissions, &own, options.platform, course)
+    }
+
+    /// Returns the submissions of this shard. Each repository is at its last commit before the deadline, or before the end of its
+    /// authors' longest extension.
+    pub(crate) fn submissions(&self, class: &[Submission], course: &Course) -> Result<Vec<Submission>> {
+        let mut here = Vec::from_iter(class.iter().cloned().enumerate());
+        here.retain(|(_, one)| self.options.shard.is_none_or(|shard| shard.has(&one.name)));
+        if let Some(deadline) = &self.deadline {
+            let ungraded = |one: &Submission| Graded {
+                origin: one.origin.clone(),
+                ..Graded::new(&one.name, one.name.clone())
+            };
+            let mut class = Vec::from_iter(class.iter().map(ungraded));
+            let mut clues = students::extensions(&mut class, &self.marks, self.roster.as_ref());
+            let mut work = Vec::new();
+            for (at, submission) in &mut here {
+                let extensions = clues.remove(at).unwrap_or_default().extensions;
+                work.push((submission, late::extended(deadline, &extensions).context(marks::FILE)?));
+            }
+            parallel::with_progress("choosing commits", work, |(submission, own)| {
+                submission.rewind(own.map(|own| own.timestamp()), course);
+            })?;
+        }
+        Ok(here.into_iter().map(|(_, submission)| submission).collect())
+    }
+}

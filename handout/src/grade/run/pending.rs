@@ -1,0 +1,209 @@
+//! Brings the log up to date with a download: decides which work is run on which tests, and records the results.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Instant;
+
+use anyhow::{Context, Result, ensure};
+
+use crate::console::note;
+use crate::grade::intake::{Content, Course, Intake, Submission};
+use crate::grade::marks::versions;
+use crate::grade::report::publish;
+use crate::grade::review::students;
+use crate::grade::review::ties::Ties;
+use crate::grade::run::facts::Facts;
+use crate::grade::run::one::Task;
+use crate::grade::store::class::Class;
+use crate::grade::store::downloads::Downloads;
+use crate::grade::store::earlier::Earlier;
+use crate::grade::store::grades::{Graded, Grading, LACKING, total};
+use crate::grade::store::log::Log;
+use crate::grade::store::shard;
+use crate::grade::{marks, report};
+use crate::parallel::{in_jobs, locked};
+
+/// A run of `grade` with its open log.
+pub(crate) struct Pending<'a> {
+    facts: &'a Facts<'a>,
+    course: &'a Course,
+    /// The tests that the options select.
+    selected: Grading,
+    /// These and, in a regrade, the other tests of the handout.
+    available: Grading,
+    /// The tests that count for the class.
+    counted: Grading,
+    log: Mutex<Log>,
+}
+
+/// Compiles and runs some work.
+type Runner<'a> = &'a dyn Fn(Task<'_>) -> Result<Graded>;
+
+impl<'a> Pending<'a> {
+    /// Begins or continues the log, and stores what later runs need.
+    pub(crate) fn open(
+        facts: &'a Facts<'a>,
+        course: &'a Course,
+        intake: &Intake,
+        prepared: Grading,
+    ) -> Result<Self> {
+        let (options, out) = (facts.options, &facts.options.out);
+        let deadline = facts.deadline.as_ref().map(ToString::to_string);
+        let available = Grading { shard: options.shard, shown: options.shown, deadline, ..prepared };
+        let mut selected = Grading { only: options.only.clone(), ..available.clone() };
+        let mut counted = selected.clone();
+        if let Some(earlier) = facts.completing() {
+            selected.suites.retain(|suite, tests| {
+                tests.retain(|worth| options.selects(suite, &worth.test));
+                !tests.is_empty()
+            });
+            ensure!(
+                !selected.suites.is_empty(),
+                "no test has a name with {} in it",
+                options.only.join(" or ")
+            );
+            counted = earlier.grading_with(&selected);
+        }
+        if let Some(earlier) = facts.earlier.as_ref().filter(|_| options.since.is_some()) {
+            marks::take_along(&earlier.folder, out)?;
+        }
+        publish::tie_before_grading(out, facts.earlier.as_ref().map(|earlier| &*earlier.folder))?;
+        let mut log = Log::open(out, &selected, options.resume)?;
+        Earlier::keep(facts.earlier.as_ref(), out)?;
+        shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), out)?;
+        let mut downloads = Downloads::read(&facts.folders())?;
+        downloads.update(&options.submissions, intake, &log)?;
+        downloads.reconcile(&mut log, intake, out)?;
+        Ok(Self { facts, course, selected, available, counted, log: Mutex::new(log) })
+    }
+
+    /// Grades the submissions, and then the earlier work that may earn more than a late one. Returns those that could not be graded,
+    /// with the errors.
+    pub(crate) fn grade(
+        self,
+        submissions: &[Submission],
+        jobs: usize,
+        run: impl Fn(usize, Task<'_>) -> Result<Graded> + Sync,
+    ) -> Result<BTreeMap<String, String>> {
+        let failures = Mutex::new(BTreeMap::new());
+        let mut round = Vec::from_iter(submissions.iter().map(|one| (one, None)));
+        while !round.is_empty() {
+            in_jobs(round, jobs, |job, (submission, version)| {
+                let result = match version {
+                    None => self.latest(submission, &|task| run(job, task)),
+                    Some(at) => self.version(submission, at, &|task| run(job, task)),
+                };
+                if let Err(error) = result {
+                    note(format!("{}: not graded: {error:#}", submission.name));
+                    locked(&failures).insert(submission.name.clone(), format!("{error:#}"));
+                }
+                Ok(())
+            })?;
+            let Facts { options, marks, roster, .. } = self.facts;
+            let mut class = Class::read(&options.out)?;
+            let wanted = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?
+                .marks
+                .wanted;
+            let others = submissions.iter().filter(|one| !locked(&failures).contains_key(&one.name));
+            round = others.filter_map(|one| Some((one, Some(*wanted.get(&one.name)?)))).collect();
+        }
+        Ok(locked(&failures).clone())
+    }
+
+    /// Grades a submission, unless the log has its grade, and appends the grade to the log.
+    fn latest(&self, submission: &Submission, run: Runner<'_>) -> Result<()> {
+        let (started, name) = (Instant::now(), &submission.name);
+        let content = submission.read(self.course);
+        let new = match &content {
+            Ok(content) => {
+                Graded { origin: content.origin.clone(), ..Graded::new(name, content.tree.hash()) }
+            }
+            Err(error) => Graded {
+                origin: submission.origin.clone(),
+                ..Graded::refused(name, &format!("{error:#}"), &self.counted)
+            },
+        };
+        let logged = locked(&self.log).get(name).cloned();
+        let earlier = self.facts.earlier.as_ref().and_then(|earlier| earlier.of(&new));
+        let is_known = earlier.is_some_and(|old| old.hash == new.hash && self.covers(old));
+        let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
+        let knows_versions = new.origin.has_history();
+        let doubts = Vec::from_iter(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
+        let Ok(mut content) = content else {
+            return self.add(Graded { doubts, versions, knows_versions, ..new }, started);
+        };
+        content.doubts.extend(doubts);
+        if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {
+            // The same files may have been uploaded again, later.
+            let mut same = Graded { origin: new.origin, versions, knows_versions, ..old.clone() };
+            same.doubts.retain(|doubt| doubt != LACKING);
+            if same != old {
+                locked(&self.log).add(same)?;
+            }
+            return Ok(());
+        }
+        let grading = if is_known { &self.selected } else { &self.available };
+        let graded = run(Task { name, content: &content, grading, version: None })?;
+        self.add(Graded { versions, knows_versions, ..self.counted_part(graded) }, started)
+    }
+
+    /// Returns whether a logged grade stands. If the earlier grading has the same files, it `is_known` and needs only some tests.
+    fn is_current(&self, old: &Graded, content: &Content, is_known: bool) -> bool {
+        old.hash == content.tree.hash()
+            && content.doubts.iter().all(|doubt| old.doubts.contains(doubt))
+            && (is_known || self.covers(old))
+    }
+
+    /// Returns whether a grade has all tests that count and can be run, other than the selected ones.
+    fn covers(&self, graded: &Graded) -> bool {
+        let mut missing = self.counted.missing_in(&graded.suites);
+        missing
+            .all(|(suite, test)| self.selected.points_of(suite, test).is_some() || !self.counts(suite, test))
+    }
+
+    fn counts(&self, suite: &str, test: &str) -> bool {
+        self.available.points_of(suite, test) == self.counted.points_of(suite, test)
+    }
+
+    /// Drops the results of tests that the rest of the class does not have.
+    fn counted_part(&self, mut graded: Graded) -> Graded {
+        graded.suites.retain_mut(|grade| {
+            grade.tests.retain(|record| self.counts(&grade.suite, &record.test));
+            !grade.tests.is_empty()
+        });
+        graded
+    }
+
+    /// Grades the earlier work at a position among a submission's versions.
+    fn version(&self, submission: &Submission, at: usize, run: Runner<'_>) -> Result<()> {
+        let name = &submission.name;
+        let mut graded = locked(&self.log).get(name).cloned().context("the log lacks it")?;
+        let version = &mut graded.versions[at];
+        let result = match submission.read_version(&version.id, self.course) {
+            Ok(content) => {
+                let task =
+                    Task { name, content: &content, grading: &self.available, version: Some(&version.id) };
+                self.counted_part(run(task)?)
+            }
+            Err(error) => Graded::refused(name, &format!("{error:#}"), &self.counted),
+        };
+        note(format!("{} (earlier work)", progress(&result)));
+        version.suites = Some(result.suites);
+        locked(&self.log).add(graded).map(drop)
+    }
+
+    fn add(&self, graded: Graded, started: Instant) -> Result<()> {
+        report::write_one(&graded, &self.counted, &self.facts.options.out)?;
+        let line = progress(&graded);
+        let number = locked(&self.log).add(graded)?;
+        note(format!("[{number}] {line} ({:.0} s)", started.elapsed().as_secs_f64()));
+        Ok(())
+    }
+}
+
+fn progress(graded: &Graded) -> String {
+    let points = total(graded.tests().map(|(_, record)| record.points));
+    let detail =
+        graded.refused.as_deref().map(|why| format!(": {}", why.replace('\n', "\\n"))).unwrap_or_default();
+    format!("{:24} {:>6} of {points} points, {}{detail}", graded.name, graded.earned(), graded.status())
+}

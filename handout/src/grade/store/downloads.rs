@@ -1,0 +1,206 @@
+//! Reconciles a download with those of earlier runs: the submissions that it lacks, and the entries that were not graded.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
+
+use crate::console::note;
+use crate::grade::intake::Intake;
+use crate::grade::intake::origin::Origin;
+use crate::grade::store::grades::{Graded, LACKING, Version};
+use crate::grade::store::log::Log;
+use crate::grade::store::stored;
+
+/// The file's name, in the folder of results.
+const FILE: &str = "downloads.json";
+const SCHEMA: u32 = 1;
+
+/// The things that need a person in all downloads of a grading.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Downloads {
+    schema: u32,
+    /// Each question, with the paths of the run that raised it.
+    questions: BTreeMap<String, BTreeSet<String>>,
+    /// The paths of all runs.
+    #[serde(default)]
+    paths: BTreeSet<String>,
+    /// The submissions with points that were taken out of the log, by name.
+    #[serde(default)]
+    withdrawn: BTreeMap<String, Withdrawn>,
+}
+
+/// A submission that was dropped, with the facts by which it is recognized under a new name.
+#[derive(Debug, Serialize, Deserialize)]
+struct Withdrawn {
+    points: f64,
+    hash: String,
+    #[serde(default)]
+    origin: Origin,
+    /// All its uploads, which count as earlier work of its authors' next submission.
+    #[serde(default)]
+    versions: Vec<Version>,
+    /// The submissions that had the same files already.
+    copies: BTreeSet<String>,
+}
+
+fn add_missing(versions: &mut Vec<Version>, others: &[Version]) {
+    for other in others {
+        if versions.iter().all(|one| (&one.id, &one.at) != (&other.id, &other.at)) {
+            versions.push(other.clone());
+        }
+    }
+}
+
+impl Downloads {
+    /// Reads them from the first of some folders of results that has them.
+    pub(crate) fn read(folders: &[&Path]) -> Result<Self> {
+        let Some(path) = folders.iter().map(|folder| folder.join(FILE)).find(|path| path.exists()) else {
+            let page = folders.iter().find_map(|folder| portable::read_text(folder.join("index.html")).ok());
+            return Ok(Self::recover(&page.unwrap_or_default()));
+        };
+        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+        ensure!(
+            format::newer_schema(&text, SCHEMA).is_none(),
+            "`{FILE}` has a newer format; use a newer version of this program"
+        );
+        serde_json::from_str(&text).with_context(|| format!("`{}` is damaged", path.display()))
+    }
+
+    /// Finds the questions in the class page, which is the only place where older folders have them.
+    fn recover(page: &str) -> Self {
+        let endings = ["as it belongs to no submission", "so they are numbered"];
+        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&#39;", "'"), ("&amp;", "&")];
+        let unescaped =
+            |item: &str| entities.iter().fold(item.to_owned(), |text, (from, to)| text.replace(from, to));
+        let items = page.lines().filter_map(|line| line.strip_prefix("<li>")?.strip_suffix("</li>"));
+        let items = items.filter(|item| endings.iter().any(|ending| item.ends_with(ending)));
+        Self { questions: items.map(|item| (unescaped(item), BTreeSet::new())).collect(), ..Self::default() }
+    }
+
+    /// Replaces the questions about the paths that were read again.
+    pub(crate) fn update(&mut self, paths: &[PathBuf], intake: &Intake, log: &Log) -> Result<()> {
+        let paths = paths.iter().map(|path| Ok(path.canonicalize()?.display().to_string()));
+        let paths: BTreeSet<String> = paths.collect::<Result<_>>()?;
+        // A recovered question has no paths.
+        let is_all = log.all().all(|old| intake.downloads.contains(&old.origin.download));
+        self.questions.retain(|_, of| if of.is_empty() { !is_all } else { !of.is_subset(&paths) });
+        self.questions.extend(intake.attention().into_iter().map(|line| (line, paths.clone())));
+        self.paths.extend(paths);
+        Ok(())
+    }
+
+    /// Adds what the shards of a class know.
+    pub(crate) fn merge(&mut self, shards: Vec<Self>) {
+        self.questions.retain(|_, of| shards.iter().all(|shard| !of.is_subset(&shard.paths)));
+        for shard in shards {
+            self.questions.extend(shard.questions);
+            self.paths.extend(shard.paths);
+            shard.withdrawn.into_iter().for_each(|(name, old)| self.remember(name, old));
+        }
+    }
+
+    fn remember(&mut self, name: String, mut withdrawn: Withdrawn) {
+        add_missing(
+            &mut withdrawn.versions,
+            &self.withdrawn.remove(&name).map(|old| old.versions).unwrap_or_default(),
+        );
+        self.withdrawn.insert(name, withdrawn);
+    }
+
+    /// Gives each submission the uploads that its authors had in withdrawn ones.
+    pub(crate) fn add_earlier_work(&self, class: &mut [Graded]) {
+        for new in class.iter_mut().filter(|new| new.origin.commit.is_none()) {
+            for (name, old) in &self.withdrawn {
+                if new.name == *name
+                    || old.origin.people.iter().any(|person| new.origin.people.contains(person))
+                {
+                    let mut versions = old.versions.clone();
+                    versions.retain(|one| {
+                        (&one.id, &one.at, one.late) != (&new.hash, &new.origin.at, new.origin.late)
+                    });
+                    add_missing(&mut new.versions, &versions);
+                }
+            }
+        }
+    }
+
+    pub(crate) fn write(self, out: &Path) -> Result<()> {
+        stored::write(&out.join(FILE), &Self { schema: SCHEMA, ..self })
+    }
+
+    /// Returns all questions, given the submissions that have results. Each comes with names of its students.
+    pub(crate) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = (String, Vec<String>)> {
+        let is_back = |name: &String, old: &Withdrawn| {
+            class.iter().any(|new| {
+                let is_renamed = (&new.hash, &new.origin.at) == (&old.hash, &old.origin.at)
+                    && !old.copies.contains(&new.name);
+                new.name == *name || new.origin.uploads.contains(name) || is_renamed
+            })
+        };
+        let gone = self.withdrawn.iter().filter(move |(name, old)| !is_back(name, old));
+        let gone = gone.map(|(name, old)| {
+            let text = format!(
+                "{name} is no longer among the submissions, so its {} points do not count",
+                old.points
+            );
+            (text, old.origin.aliases().chain([name.clone()]).collect())
+        });
+        self.questions.keys().map(|text| (text.clone(), Vec::new())).chain(gone)
+    }
+
+    /// Takes submissions out of the log, once this file remembers them. Returns their names.
+    pub(crate) fn withdraw(
+        mut self,
+        log: &mut Log,
+        out: &Path,
+        is_gone: impl Fn(&Graded) -> bool,
+    ) -> Result<Vec<String>> {
+        for old in log.all().filter(|old| is_gone(old) && (old.earned() > 0.0 || !old.versions.is_empty())) {
+            let copies =
+                log.all().filter(|other| other.hash == old.hash).map(|other| other.name.clone()).collect();
+            let (hash, origin) = (old.hash.clone(), old.origin.clone());
+            let last = Version { suites: Some(old.suites.clone()), ..Version::of(hash.clone(), &origin) };
+            let versions = old.versions.iter().cloned().chain([last]);
+            let versions = versions.map(|one| Version { is_replaced: true, ..one }).collect();
+            self.remember(
+                old.name.clone(),
+                Withdrawn { points: old.earned(), hash, origin, versions, copies },
+            );
+        }
+        self.write(out)?;
+        log.withdraw(is_gone)
+    }
+
+    /// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name. Another path may
+    /// replace their download or only add to it, so a submission that it lacks stays and needs a person.
+    pub(crate) fn reconcile(self, log: &mut Log, intake: &Intake, out: &Path) -> Result<()> {
+        let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
+        let uploads: BTreeSet<&String> =
+            intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
+        let gone = self.withdraw(log, out, |old| {
+            !names.contains(&old.name)
+                && (intake.downloads.contains(&old.origin.download) || uploads.contains(&old.name))
+        })?;
+        if !gone.is_empty() {
+            note(format!("no longer among the submissions: {}", gone.join(", ")));
+        }
+        let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
+            log.all().partition(|old| names.contains(&old.name));
+        let is_single = intake.exports.is_empty() && names.len() == 1;
+        let is_replaced = |old: &&Graded| {
+            let beside =
+                |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
+            old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
+                || !is_single && beside(&present) >= beside(&absent)
+        };
+        for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
+            if !old.doubts.iter().any(|doubt| doubt == LACKING) {
+                old.doubts.push(LACKING.to_owned());
+                log.add(old)?;
+            }
+        }
+        Ok(())
+    }
+}

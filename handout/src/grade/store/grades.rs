@@ -1,0 +1,582 @@
+//! The grades of a class: the tests, the conditions, and the result of each submission.
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+use format::{Edition, Judgement};
+use serde::{Deserialize, Serialize};
+
+use crate::grade::intake::origin::{Origin, is_default};
+use crate::grade::review::machine;
+use crate::grade::store::shard::Shard;
+use crate::results::Record;
+
+/// The version of the log and of `results.jsonl`.
+pub(crate) const SCHEMA: u32 = 1;
+
+/// The handout, the tests and the conditions of a grading: the same for all submissions of a log.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Grading {
+    pub(crate) record: String,
+    pub(crate) schema: u32,
+    pub(crate) version: String,
+    pub(crate) hash: String,
+    pub(crate) grading_hash: String,
+    /// A hash of the hidden tests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hidden: Option<String>,
+    /// Words of which the name of a test must contain one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) only: Vec<String>,
+    /// Isolation and limits. Older logs lack them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) conditions: Option<Conditions>,
+    /// The part of the class that was graded, unless it is all of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shard: Option<Shard>,
+    /// The tests of each suite, with their points.
+    pub(crate) suites: BTreeMap<String, Vec<Worth>>,
+    /// The tests that were graded again, and the origin of all other results.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) regraded: Option<Regraded>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) shown: Shown,
+    /// The time at which git repositories are graded, with its zone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) deadline: Option<String>,
+}
+
+/// The times at which Gradescope shows tests to students.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::Args)]
+pub(crate) struct Shown {
+    /// When Gradescope shows the results of the tests that students have [default: visible]
+    #[arg(long, value_name = "WHEN")]
+    pub(crate) visibility: Option<Visibility>,
+    /// When Gradescope shows the results of hidden tests [default: hidden]
+    #[arg(long, value_name = "WHEN")]
+    pub(crate) hidden_visibility: Option<Visibility>,
+}
+
+/// Gradescope's values of `visibility`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+#[value(rename_all = "snake_case")]
+pub(crate) enum Visibility {
+    Visible,
+    #[value(alias = "after-due-date")]
+    AfterDueDate,
+    #[value(alias = "after-published")]
+    AfterPublished,
+    Hidden,
+}
+
+impl Shown {
+    pub(crate) fn of(self, is_hidden: bool) -> Visibility {
+        if is_hidden {
+            self.hidden_visibility.unwrap_or(Visibility::Hidden)
+        } else {
+            self.visibility.unwrap_or(Visibility::Visible)
+        }
+    }
+
+    /// Returns the options that were given.
+    pub(crate) fn options(self) -> Vec<String> {
+        let given = [("visibility", self.visibility), ("hidden-visibility", self.hidden_visibility)];
+        given
+            .into_iter()
+            .filter_map(|(option, when)| {
+                Some(format!("--{option} {}", when?.to_possible_value()?.get_name()))
+            })
+            .collect()
+    }
+}
+
+/// Adds points, without the error of binary fractions: 1.1 + 2.2 is 3.3.
+pub(crate) fn total(points: impl IntoIterator<Item = f64>) -> f64 {
+    (points.into_iter().sum::<f64>() * 1e6).round() / 1e6 + 0.0
+}
+
+/// Rounds points to two decimals, as gradebooks show them.
+pub(crate) fn cents(points: f64) -> f64 {
+    total([points * 100.0]).round() / 100.0
+}
+
+/// The conditions that decide on points, besides the handout. A submission that needs more is stopped.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Conditions {
+    /// The kind of sandbox, in words.
+    pub(crate) isolation: String,
+    pub(crate) memory_mib: u64,
+    /// The time of a suite.
+    pub(crate) suite_seconds: u64,
+    /// The time for compiling all suites of a submission.
+    pub(crate) compile_seconds: u64,
+    /// The memory of a compilation. Older logs lack this and the following fields.
+    #[serde(default)]
+    pub(crate) compile_memory_mib: Option<u64>,
+    /// The time of a submission, compiling included, if it is limited.
+    #[serde(default)]
+    pub(crate) budget_seconds: Option<u64>,
+    /// The seed of all tests, unless each has its own.
+    #[serde(default)]
+    pub(crate) seed: Option<u64>,
+}
+
+impl Conditions {
+    /// Returns each condition with its name, in words.
+    fn words(&self) -> [(&'static str, String); 7] {
+        let or =
+            |limit: Option<u64>, none: &str| limit.map_or_else(|| none.to_owned(), |limit| limit.to_string());
+        [
+            ("the isolation", self.isolation.clone()),
+            ("`--memory`", self.memory_mib.to_string()),
+            ("`--seconds`", self.suite_seconds.to_string()),
+            ("`--compile-seconds`", self.compile_seconds.to_string()),
+            ("`--compile-memory`", or(self.compile_memory_mib, "unknown")),
+            ("`--budget`", or(self.budget_seconds, "none")),
+            ("`--seed`", or(self.seed, "none")),
+        ]
+    }
+}
+
+/// The origin of results in which only some tests were graded again.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Regraded {
+    /// The tests that were graded again, with their suites.
+    pub(crate) tests: Vec<String>,
+    /// The handout of the other results.
+    pub(crate) version: String,
+    pub(crate) hash: String,
+    pub(crate) grading_hash: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hidden: Option<String>,
+}
+
+/// A test with its points.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Worth {
+    pub(crate) test: String,
+    pub(crate) points: f64,
+    /// Whether students do not have it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) hidden: bool,
+}
+
+/// The causes in records that the grader makes, in place of those that the harness did not send.
+pub(crate) mod cause {
+    /// The suite has no program.
+    pub(crate) const NO_PROGRAM: &str = "does-not-compile";
+    /// The time of the submission was over.
+    pub(crate) const NOT_RUN: &str = "not-run";
+    /// The submission cannot be read.
+    pub(crate) const REFUSED: &str = "refused";
+    /// The results contradict each other.
+    pub(crate) const TAMPERED: &str = "tampered";
+}
+
+/// The doubt about a submission that only an older download has.
+pub(crate) const LACKING: &str = "a newer download lacks it, but it still counts";
+
+/// The work of a submission at an earlier time: a commit or an attempt.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Version {
+    /// The commit, or the hash of the files.
+    pub(crate) id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) at: Option<String>,
+    /// Whether the platform calls it late.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) late: bool,
+    /// The time of the latest commit that builds directly on it, on any branch, or that at which it was rewritten.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) until: Option<String>,
+    /// Whether its time is that at which it was authored, before it was amended or rebased, or it is on another branch.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_rewritten: bool,
+    /// Whether only an older download had it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_replaced: bool,
+    /// Whether the submission has the points of this version.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) counts: bool,
+    /// Its results, once it is graded.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) suites: Option<Vec<SuiteGrade>>,
+}
+
+impl Version {
+    pub(crate) fn of(id: String, origin: &Origin) -> Self {
+        Self { id, at: origin.at.clone(), late: origin.late, ..Self::default() }
+    }
+
+    pub(crate) fn earned(&self) -> f64 {
+        total(self.suites.iter().flatten().flat_map(|suite| &suite.tests).map(|record| record.earned))
+    }
+}
+
+/// The result of a submission.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Graded {
+    pub(crate) record: String,
+    pub(crate) name: String,
+    /// A hash of the files that were graded; empty if it was refused.
+    pub(crate) hash: String,
+    /// The reason why nothing of it was graded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) refused: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) origin: Origin,
+    /// The notes that a person has to check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) doubts: Vec<String>,
+    /// Points that instructors took off the sum of the tests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) deductions: Vec<Adjustment>,
+    /// Points that instructors added to it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) awards: Vec<Adjustment>,
+    /// Remarks for its author and for teaching assistants.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) notes: Vec<String>,
+    /// Comments of instructors for its author.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) comments: Vec<String>,
+    pub(crate) suites: Vec<SuiteGrade>,
+    /// Its earlier work, the oldest first, and then that of older downloads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) versions: Vec<Version>,
+    /// Whether its commits or attempts were searched for these. Older logs have no versions.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) knows_versions: bool,
+}
+
+/// Points besides those of the tests, such as a late penalty or a bonus.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Adjustment {
+    pub(crate) points: f64,
+    pub(crate) why: String,
+}
+
+/// The result of one suite.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct SuiteGrade {
+    pub(crate) suite: String,
+    /// The reason why it did not run, or did not end well.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) problem: Option<String>,
+    pub(crate) tests: Vec<Record>,
+}
+
+impl Worth {
+    /// The version of this type. A new one makes the grader prepare again.
+    pub(crate) const VERSION: u32 = 2;
+
+    /// Makes the record of a test that the harness sent no record for.
+    pub(crate) fn record(&self, verdict: Judgement, cause: &str, message: &str) -> Record {
+        Record {
+            test: self.test.clone(),
+            verdict,
+            cause: Some(cause.to_owned()),
+            message: Some(message.to_owned()),
+            points: self.points,
+            ..Record::default()
+        }
+    }
+}
+
+impl Grading {
+    pub(crate) fn new(
+        handout: &Edition,
+        hidden: Option<String>,
+        only: &[String],
+        conditions: Conditions,
+        suites: BTreeMap<String, Vec<Worth>>,
+    ) -> Self {
+        Self {
+            record: "grading".to_owned(),
+            schema: SCHEMA,
+            version: handout.version.clone(),
+            hash: handout.hash.clone(),
+            grading_hash: handout.grading_hash.clone(),
+            hidden,
+            only: only.to_vec(),
+            conditions: Some(conditions),
+            shard: None,
+            suites,
+            shown: Shown::default(),
+            regraded: None,
+            deadline: None,
+        }
+    }
+
+    /// Returns whether students do not have a test.
+    pub(crate) fn is_hidden(&self, suite: &str, test: &str) -> bool {
+        let tests = self.suites.get(suite).into_iter().flatten();
+        tests.filter(|worth| worth.hidden).any(|worth| worth.test == test)
+    }
+
+    /// Returns the points of the tests that students have, or of the hidden ones.
+    pub(crate) fn points_in(&self, hidden: bool) -> f64 {
+        let tests = self.suites.values().flatten().filter(|worth| worth.hidden == hidden);
+        total(tests.map(|worth| worth.points))
+    }
+
+    pub(crate) fn points_of(&self, suite: &str, test: &str) -> Option<f64> {
+        self.suites.get(suite)?.iter().find(|worth| worth.test == test).map(|worth| worth.points)
+    }
+
+    /// Returns the tests that some results lack, with their suites.
+    pub(crate) fn missing_in(&self, results: &[SuiteGrade]) -> impl Iterator<Item = (&str, &str)> {
+        let all =
+            self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)));
+        all.filter(|(suite, test)| {
+            let grades = results.iter().filter(|grade| grade.suite == *suite);
+            grades.flat_map(|grade| &grade.tests).all(|record| record.test != *test)
+        })
+    }
+
+    /// Returns whether some tests are hidden.
+    pub(crate) fn hides(&self) -> bool {
+        self.suites.values().flatten().any(|worth| worth.hidden)
+    }
+
+    /// Returns a difference from an older log that makes results incomparable, in words.
+    pub(crate) fn differs(&self, old: &Self) -> Option<String> {
+        let hidden = |grading: &Self| grading.hidden.clone().unwrap_or_else(|| "none".to_owned());
+        differs("the handout's grading hash", &old.grading_hash, &self.grading_hash)
+            .or_else(|| differs("the hidden tests' hash", &hidden(old), &hidden(self)))
+            .or_else(|| differs("`--tests`", &old.only.join(","), &self.only.join(",")))
+            .or_else(|| {
+                let names = |grading: &Self| grading.suites.keys().cloned().collect::<Vec<_>>().join(",");
+                differs("the suites", &names(old), &names(self))
+            })
+            .or_else(|| {
+                let shard =
+                    |grading: &Self| grading.shard.map_or("none".to_owned(), |shard| shard.to_string());
+                differs("`--shard`", &shard(old), &shard(self))
+            })
+            .or_else(|| {
+                differs("the visibility", &old.shown.options().join(" "), &self.shown.options().join(" "))
+            })
+            .or_else(|| {
+                let [old, new] = [old, self].map(|grading| grading.deadline.as_deref().unwrap_or("none"));
+                // The name of its zone may have been corrected.
+                differs("`--deadline`", old, new).filter(|_| old.split('[').next() != new.split('[').next())
+            })
+            .or_else(|| self.other_conditions(old).into_iter().next())
+    }
+
+    /// Returns any difference from the grading of another part of the class, in words.
+    pub(crate) fn not_the_same(&self, other: &Self) -> Option<String> {
+        let handout = |grading: &Self| format!("{} ({})", grading.version, grading.hash);
+        self.differs(other)
+            .or_else(|| differs("the handout", &handout(other), &handout(self)))
+            .or_else(|| (self != other).then(|| "the tests or their points".to_owned()))
+    }
+
+    /// Returns the conditions that differ from an older grading, in words: they may be the reason for other points.
+    pub(crate) fn other_conditions(&self, old: &Self) -> Vec<String> {
+        let old = old.conditions.as_ref().map(Conditions::words);
+        let new = self.conditions.iter().flat_map(Conditions::words).enumerate();
+        new.filter_map(|(at, (what, new))| {
+            let old = old.as_ref().map_or("unknown", |old| &old[at].1);
+            differs(what, old, &new)
+        })
+        .collect()
+    }
+}
+
+fn differs(what: &str, old: &str, new: &str) -> Option<String> {
+    (old != new).then(|| format!("{what} was `{old}` and is `{new}`"))
+}
+
+impl SuiteGrade {
+    /// The grade of a suite that did not run: all its tests have the same record.
+    pub(crate) fn without_run(
+        suite: &str,
+        tests: &[Worth],
+        verdict: Judgement,
+        cause: &str,
+        message: &str,
+    ) -> Self {
+        let tests = tests.iter().map(|worth| worth.record(verdict, cause, message));
+        Self { suite: suite.to_owned(), problem: None, tests: tests.collect() }
+    }
+}
+
+impl Graded {
+    /// A submission of which nothing is graded yet. The hash is that of its files.
+    pub(crate) fn new(name: &str, hash: String) -> Self {
+        Self {
+            record: "submission".to_owned(),
+            name: name.to_owned(),
+            hash,
+            refused: None,
+            origin: Origin::default(),
+            doubts: Vec::new(),
+            deductions: Vec::new(),
+            awards: Vec::new(),
+            notes: Vec::new(),
+            comments: Vec::new(),
+            suites: Vec::new(),
+            versions: Vec::new(),
+            knows_versions: false,
+        }
+    }
+
+    /// The grade of a submission that cannot be read.
+    pub(crate) fn refused(name: &str, why: &str, grading: &Grading) -> Self {
+        let suites = grading.suites.iter().map(|(suite, tests)| {
+            SuiteGrade::without_run(suite, tests, Judgement::Fail, cause::REFUSED, why)
+        });
+        Self { refused: Some(why.to_owned()), suites: suites.collect(), ..Self::new(name, String::new()) }
+    }
+
+    /// Adds records for all suites that the submission had no time for.
+    pub(crate) fn complete(mut self, grading: &Grading) -> Self {
+        for (suite, tests) in &grading.suites {
+            if self.suites.iter().any(|done| done.suite == *suite) {
+                continue;
+            }
+            let why =
+                format!("there was no time left to compile and run `{suite}`, so its tests are not decided");
+            let verdict = Judgement::Inconclusive;
+            let grade = SuiteGrade::without_run(suite, tests, verdict, cause::NOT_RUN, &why);
+            self.suites.push(SuiteGrade { problem: Some(why), ..grade });
+        }
+        self
+    }
+
+    /// Returns the points earned in the tests that students have, or in the hidden ones.
+    pub(crate) fn earned_in(&self, grading: &Grading, hidden: bool) -> f64 {
+        let of_these =
+            self.tests().filter(|(suite, record)| grading.is_hidden(suite, &record.test) == hidden);
+        total(of_these.map(|(_, record)| record.earned))
+    }
+
+    /// Returns whether instructors gave other points than the run.
+    pub(crate) fn is_marked(&self) -> bool {
+        !self.deductions.is_empty()
+            || !self.awards.is_empty()
+            || self
+                .tests()
+                .any(|(_, record)| record.earned_in_run.is_some_and(|earned| earned != record.earned))
+    }
+
+    pub(crate) fn earned(&self) -> f64 {
+        total(
+            self.tests()
+                .map(|(_, record)| record.earned)
+                .chain(self.awards.iter().map(|one| one.points))
+                .chain(self.deductions.iter().map(|one| -one.points)),
+        )
+    }
+
+    /// Takes points off, down to 0.
+    pub(crate) fn deduct(&mut self, points: f64, why: &str) {
+        let points = points.min(self.earned());
+        self.deductions.extend((points > 0.0).then(|| Adjustment { points, why: why.to_owned() }));
+    }
+
+    /// Returns the points of the tests, for the version that counts.
+    pub(crate) fn tested(&self) -> f64 {
+        let latest = total(self.tests().map(|(_, record)| record.earned));
+        self.versions.iter().find(|version| version.counts).map_or(latest, Version::earned)
+    }
+
+    /// Takes off a share of those points.
+    pub(crate) fn deduct_percent(&mut self, percent: f64, why: &str) {
+        self.deduct(cents(self.tested() * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
+    }
+
+    /// Returns all that reports say about it as a whole.
+    pub(crate) fn remarks(&self) -> Vec<String> {
+        let deductions = self.deductions.iter().map(|one| format!("{} points off: {}", one.points, one.why));
+        let late = (self.origin.late && self.deductions.is_empty()).then(|| "late".to_owned());
+        let awards = self.awards.iter().map(|one| format!("{} points added: {}", one.points, one.why));
+        let commit = self.origin.commit.as_ref().map(|commit| {
+            let later = if commit.next.is_some() { "; later ones are past the deadline" } else { "" };
+            format!("graded at commit {:.12}{later}", commit.id)
+        });
+        self.refused
+            .iter()
+            .chain(&self.notes)
+            .cloned()
+            .chain(commit)
+            .chain(late)
+            .chain(deductions)
+            .chain(awards)
+            .collect()
+    }
+
+    /// Returns the reasons for a person to look at it.
+    pub(crate) fn concerns(&self) -> Vec<String> {
+        let causes = [
+            (cause::NO_PROGRAM, "does not compile"),
+            (cause::TAMPERED, "its results contradict each other"),
+            (cause::NOT_RUN, "ran out of time"),
+        ];
+        let found = causes
+            .into_iter()
+            .filter(|(cause, _)| self.tests().any(|(_, record)| record.cause.as_deref() == Some(*cause)));
+        self.refused
+            .iter()
+            .chain(&self.doubts)
+            .cloned()
+            .chain(found.map(|(_, words)| words.to_owned()))
+            .chain(machine::concern(self.tests()))
+            .collect()
+    }
+
+    /// Returns all tests with their suites.
+    pub(crate) fn tests(&self) -> impl Iterator<Item = (&str, &Record)> {
+        self.suites.iter().flat_map(|suite| suite.tests.iter().map(|record| (suite.suite.as_str(), record)))
+    }
+
+    /// Describes the result in one or two words.
+    pub(crate) fn status(&self) -> &'static str {
+        if self.refused.is_some() {
+            "refused"
+        } else if self
+            .suites
+            .iter()
+            .all(|suite| suite.tests.iter().all(|test| test.cause.as_deref() == Some(cause::NO_PROGRAM)))
+        {
+            "does not compile"
+        } else if self.tests().any(|(_, record)| record.cause.as_deref() == Some(cause::TAMPERED)) {
+            "look at it"
+        } else {
+            "graded"
+        }
+    }
+}
+
+/// Examples to begin a test with.
+#[cfg(test)]
+impl Grading {
+    pub(crate) fn example(suites: impl Into<BTreeMap<String, Vec<Worth>>>) -> Self {
+        Self {
+            record: "grading".to_owned(),
+            schema: SCHEMA,
+            version: "1".to_owned(),
+            hash: "a".to_owned(),
+            grading_hash: "b".to_owned(),
+            hidden: None,
+            only: Vec::new(),
+            conditions: None,
+            shard: None,
+            suites: suites.into(),
+            shown: Shown::default(),
+            regraded: None,
+            deadline: None,
+        }
+    }
+}
+
+#[cfg(test)]
+impl Graded {
+    pub(crate) fn example(name: &str, suites: Vec<SuiteGrade>) -> Self {
+        Self { suites, ..Self::new(name, name.to_owned()) }
+    }
+}
