@@ -83,6 +83,10 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         }
 
         lines.retain(|line| !is_students || students.contains(line.function.file));
+        // A client begins its next command only after it has recorded the result.
+        if model.records_wrong_result(*number) {
+            lines.retain(|line| line.function.name != "send_command");
+        }
         let ranked =
             if suspects.contains(number) { rank(&lines, |file| is_of_lab(file, lab)) } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
