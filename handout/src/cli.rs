@@ -35,6 +35,7 @@ enum Command {
     Mutants(Mutants),
     Grade(Box<Grade>),
     Mark(Mark),
+    Regrade(grade::Regrade),
     Replay(grade::Replay),
     Gradescope(Gradescope),
     Update(Update),
@@ -257,10 +258,10 @@ struct Grade {
     /// with any seed
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Compare with the results of an earlier grading, and list whose points changed
+    /// An earlier grading folder to start from, after a change of the tests. Students who are not given keep their results
     #[arg(long, value_name = "FILE")]
     since: Option<PathBuf>,
-    /// Continue a grading that was interrupted
+    /// Continue in the same folder, after an interruption or with a newer download. Only new and changed uploads are graded
     #[arg(long)]
     resume: bool,
     /// The kind of sandbox: auto, bubblewrap, namespaces, user-namespaces or limits
@@ -390,6 +391,7 @@ pub(crate) fn main() -> ExitCode {
         Command::Mutants(command) => command.run(&source(command.source.as_ref())),
         Command::Grade(command) => command.run(),
         Command::Mark(command) => grade::mark(&command.results, &command.outcome),
+        Command::Regrade(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::NewLab(command) => new_lab::run(&source(command.source.as_ref()), &command.name),
         Command::Gradescope(command) => gradescope::run(&gradescope::Options {
@@ -462,15 +464,17 @@ impl Grade {
             suites: self.suites.iter().map(|suite| suite_name(suite)).collect(),
             only: self.tests,
             hidden: self.hidden,
-            seed: self.seed,
             since: self.since,
             resume: self.resume,
-            isolation: self.isolation,
-            memory_mib: self.memory,
-            compile_memory_mib: self.compile_memory,
-            seconds: self.seconds,
-            compile_seconds: self.compile_seconds,
-            budget: self.budget,
+            conditions: grade::Conditions {
+                isolation: self.isolation,
+                memory_mib: self.memory,
+                suite_seconds: self.seconds,
+                compile_seconds: self.compile_seconds,
+                compile_memory_mib: Some(self.compile_memory),
+                budget_seconds: self.budget,
+                seed: self.seed,
+            },
         })
     }
 }

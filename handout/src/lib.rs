@@ -16,9 +16,8 @@
 //! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/` |
 //! | mutation testing | `src/mutants/`; the arguments for survivors are in `mutants/<lab>.toml` |
 //! | the template of a new lab | `new-lab/` |
-//! | downloads, archives and layouts of uploads | `src/grade/intake/` |
-//! | rosters, marks, the late policy | `src/grade/roster/`, `marks/`, `late.rs`; `students.rs` combines them |
-//! | the sandbox | `src/sandbox/`; its view of the machine is in `src/grade/slot/` |
+//! | grading | `src/grade/`, with a folder for each stage |
+//! | the sandbox | `src/sandbox/`; its view of the machine is in `src/grade/run/slot/` |
 //! | a course that compiles in a second, to test all this with | `fixture/course/` |
 
 #![cfg(unix)]

@@ -13,7 +13,7 @@ use crate::grade::options::Outcome;
 use crate::grade::report::publish::{publish, tie_before_grading};
 use crate::grade::roster::Roster;
 use crate::grade::store::downloads::Downloads;
-use crate::grade::store::earlier;
+use crate::grade::store::earlier::{self, Earlier};
 use crate::grade::store::grades::{Graded, Grading};
 use crate::grade::store::log::{self, Log};
 use crate::grade::store::shard::{self, Shard};
@@ -40,7 +40,7 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     let mut log = Log::open(out, grading, resume)?;
     // Both are the same for all shards.
     let first = &parts[0].folder;
-    earlier::take_along(first, out)?;
+    Earlier::keep(Earlier::kept(first)?.as_ref(), out)?;
     marks::take_along(first, out)?;
     let graded: BTreeMap<&String, (&Part, &Graded)> = parts
         .iter()
@@ -48,13 +48,11 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
         .collect();
     let mut downloads = Downloads::read(&[out])?;
     downloads.merge(parts.iter().map(|part| Downloads::read(&[&part.folder])).collect::<Result<_>>()?);
-    downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name))?;
+    downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name) && !old.origin.is_replacement)?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
         let mut one = one.clone();
         one.versions = versions::carry_over(one.versions.clone(), &one, None, log.get(name));
-        let doubt = versions::reversion(&one, &one.versions, log.get(name));
-        one.doubts.extend(doubt.filter(|doubt| !one.doubts.contains(doubt)));
         if log.get(name) != Some(&one) {
             let place = Path::new("submissions").join(name);
             Tree::read(&part.folder.join(&place), &|_| false)?.sync(&out.join(&place), &|_| false)?;
@@ -90,7 +88,9 @@ fn check(parts: &[Part]) -> Result<&Grading> {
         if let Some(twice) = by_number.insert(part.shard.number, part) {
             bail!("`{}` and `{folder}` are both shard {}", twice.folder.display(), part.shard);
         }
-        if let Some(what) = part.grading.not_the_same(&first.grading) {
+        if part.grading != first.grading {
+            let what =
+                part.grading.differences(&first.grading).next().unwrap_or("the handouts differ".into());
             bail!("`{folder}` was graded in another way than `{other}`: {what}");
         }
         for file in [earlier::FILE, marks::FILE] {
@@ -194,7 +194,7 @@ mod tests {
             refusal(&folders, dir.path())
         };
         insta::assert_snapshot!(differs(|grading| grading.grading_hash = "c".to_owned()), @"`2` was graded in another way than `1`: the handout's grading hash was `b` and is `c`");
-        insta::assert_snapshot!(differs(|grading| grading.version = "2".to_owned()), @"`2` was graded in another way than `1`: the handout was `1 (a)` and is `2 (a)`");
+        insta::assert_snapshot!(differs(|grading| grading.version = "2".to_owned()), @"`2` was graded in another way than `1`: the handouts differ");
         insta::assert_snapshot!(differs(|grading| grading.only = vec!["t12".to_owned()]), @"`2` was graded in another way than `1`: `--tests` was `` and is `t12`");
         insta::assert_snapshot!(differs(|grading| grading.shard = None), @"`2` has the results of a whole class, not of a shard");
         insta::assert_snapshot!(differs(|grading| grading.shard = Some(Shard { number: 3, of: 3 })), @"`2` and `3` are both shard 3/3");

@@ -1,12 +1,24 @@
-//! Grades a class: each submission alone, on a clean handout, in a sandbox.
+//! Grades a class.
 //!
-//! Grading is a pipeline. The exam and the submissions are read, slots are prepared, each submission is graded in one, and its
-//! grade is appended to the log. The class is read from the log, completed by an earlier grading and by marks, and reported.
+//! **A grade follows from the uploads, the tests and `marks.toml`, and every run prints the grades that it changes.** So `grade`,
+//! `regrade` and `--merge` only add test results to a log. They and `mark` all end in [`publish`], which computes every grade afresh,
+//! writes all reports from it, and lists the differences from the last ones.
+//!
+//! | Stage | Job |
+//! |---|---|
+//! | `intake` | splits a download into submissions |
+//! | `run` | compiles and tests each one in a sandbox |
+//! | `store` | keeps the test results |
+//! | `roster` | finds the students of each submission, and fills the gradebook |
+//! | `marks` | applies `marks.toml` and its late policy |
+//! | `review` | combines these into each student's grade, and flags what needs a review |
+//! | `report` | writes the pages, the tables and the feedback |
 
 mod intake;
 mod marks;
 mod merge;
 mod options;
+mod regrade;
 mod replay;
 mod report;
 mod review;
@@ -24,8 +36,6 @@ use anyhow::Result;
 
 use crate::console::{count, listed, note, say};
 use crate::parallel;
-use crate::sandbox::Backend;
-use crate::sandbox::jail;
 
 pub(crate) use review::machine::is_suspect;
 
@@ -33,36 +43,25 @@ use intake::{Course, Submission, dates};
 use marks::Marks;
 use report::publish::publish;
 use roster::Roster;
-use run::exam::Exam;
 use run::facts::Facts;
-use run::one::Grader;
 use run::pending::Pending;
-use run::prepare::{self, Prepared, prepare};
-use store::class::Class;
-use store::grades::{Conditions, Grading};
+use run::prepare::{self, prepare};
 
 pub(crate) use intake::limits;
 pub(crate) use intake::origin::Platform;
 pub(crate) use merge::run as merge;
 pub(crate) use options::{Options, Outcome};
+pub(crate) use regrade::Regrade;
 pub(crate) use replay::Replay;
-pub(crate) use store::grades::Shown;
+pub(crate) use store::grades::{Conditions, Shown};
 pub(crate) use store::shard::Shard;
 
 /// Grades; returns true if every submission has a result.
 pub(crate) fn run(options: &Options) -> Result<bool> {
     let started = Instant::now();
-    jail::close_memory()?;
     // Mistakes in files that are needed at the end are reported before hours are spent.
     let facts = Facts::read(options)?;
-    let backend = Backend::named(&options.isolation)?;
-    let mut exam = Exam::read(options, &backend)?;
-    let mut only = &options.only[..];
-    // A regrade needs the other tests too, for new uploads.
-    if let Some(earlier) = facts.completing() {
-        exam.include(|suite| earlier.grading.suites.contains_key(suite))?;
-        only = &[];
-    }
+    let exam = facts.exam()?;
     let course = exam.course()?;
     let intake = facts.intake(&course)?;
     let platforms = intake.platforms.iter().map(|(platform, uploads)| match platform {
@@ -91,19 +90,14 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     if let Some(shard) = options.shard {
         note(format!("shard {shard} of {}", count(class.len(), "submission")));
     }
-    note(format!("isolation: {}", backend.describe()));
     warn_of_other_handouts(&submissions, &course)?;
 
-    let _alone = prepare::lock(&options.out)?;
-    let Prepared { slots, tests, lab, reader } = prepare(options, &exam, only, &backend, jobs)?;
-    let conditions = conditions(options, &backend);
-    let grading = Grading::new(&exam.handout.edition, exam.hidden_hash(), only, conditions, tests);
-    let pending = Pending::open(&facts, &course, &intake, grading)?;
-    replay::keep_exam(options, &exam)?;
-    let (lab, reader) = (lab.as_deref(), reader.as_deref());
-    let failures = pending.grade(&submissions, jobs, |job, task| {
-        Grader { options, exam: &exam, grading: task.grading, lab, reader }.grade(&slots[job], task)
-    })?;
+    let grader = prepare(&facts, &exam, jobs)?;
+    let pending = Pending::open(&facts, &course, grader.grading.clone())?;
+    pending.receive(&intake)?;
+    prepare::keep_exam(options, &exam)?;
+    let failures = pending.grade(&submissions, jobs, |job, task| grader.grade(job, task))?;
+
     let is_settled = publish(&options.out, facts.roster.as_ref())?.summarize(started, options.outcome.strict);
     for (name, error) in &failures {
         say(format!("not graded: {name}: {error}"));
@@ -150,11 +144,8 @@ fn warn_of_other_handouts(submissions: &[Submission], course: &Course) -> Result
 pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
     let roster = Roster::read(&outcome.gradebook, &[out])?;
     if Marks::read(out)?.is_none() {
-        let path = marks::begin(&Class::read(out)?, out)?;
+        let path = marks::append("", out)?;
         say(format!("wrote {}: fill it in, and run the same again", path.display()));
-        if roster.is_none() && !outcome.strict {
-            return Ok(true);
-        }
     }
     let published = publish(out, roster.as_ref())?;
     if published.is_withheld {
@@ -165,22 +156,9 @@ pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
     for line in &published.marks.done {
         say(line);
     }
-    let changed = published.class.graded.iter().filter(|graded| graded.is_marked()).count();
-    say(format!("the marks change the points of {}", count(changed, "submission")));
-    for problem in &published.marks.problems {
+    let failures = published.marks.failures(&published.class.graded);
+    for problem in &failures {
         say(format!("FAIL  {problem}"));
     }
-    Ok(published.conclude(outcome.strict) && published.marks.problems.is_empty())
-}
-
-fn conditions(options: &Options, backend: &Backend) -> Conditions {
-    Conditions {
-        isolation: backend.describe().to_owned(),
-        memory_mib: options.memory_mib,
-        suite_seconds: options.seconds,
-        compile_seconds: options.compile_seconds,
-        compile_memory_mib: Some(options.compile_memory_mib),
-        budget_seconds: options.budget,
-        seed: options.seed,
-    }
+    Ok(published.conclude(outcome.strict) && failures.is_empty())
 }

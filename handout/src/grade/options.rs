@@ -1,20 +1,27 @@
-//! The options of `cargo handout grade`.
+//! The options of a grading: those that `grade` is given, or those that a grading folder has kept.
 
 use std::path::PathBuf;
 
+use anyhow::{Context, Result, ensure};
 use format::Selection;
 
 use crate::grade::intake::origin::Platform;
 use crate::grade::roster::GradebookOptions;
-use crate::grade::store::grades::Shown;
+use crate::grade::store::grades::{Conditions, Shown};
+use crate::grade::store::log;
 use crate::grade::store::shard::Shard;
+use crate::sandbox::Backend;
+
+/// The handout of a grading, and a link to its hidden tests, in its folder of results.
+pub(crate) const HANDOUT: &str = ".work/handout";
+pub(crate) const HIDDEN: &str = ".work/hidden";
 
 /// The options that `grade` and `mark` share: they change no result of a test.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct Outcome {
     #[command(flatten)]
     pub(crate) gradebook: GradebookOptions,
-    /// Exit with 1 if anything needs a person: a refused upload, a missing file, a student who is not in the roster
+    /// Exit with 1 if anything is flagged for review: a refused upload, a missing file, a student who is not in the roster
     #[arg(long)]
     pub(crate) strict: bool,
 }
@@ -46,22 +53,10 @@ pub(crate) struct Options {
     pub(crate) only: Vec<String>,
     /// The folder of hidden tests.
     pub(crate) hidden: Option<PathBuf>,
-    /// The seed of all tests, in place of their own.
-    pub(crate) seed: Option<u64>,
     /// The results of an earlier grading.
     pub(crate) since: Option<PathBuf>,
     pub(crate) resume: bool,
-    pub(crate) isolation: String,
-    /// The memory of the tests of a submission.
-    pub(crate) memory_mib: u64,
-    /// The memory of a compilation.
-    pub(crate) compile_memory_mib: u64,
-    /// The time of a suite.
-    pub(crate) seconds: u64,
-    /// The time for compiling all suites of a submission.
-    pub(crate) compile_seconds: u64,
-    /// The time of a submission, compiling included.
-    pub(crate) budget: Option<u64>,
+    pub(crate) conditions: Conditions,
 }
 
 impl Options {
@@ -74,5 +69,48 @@ impl Options {
     /// Returns whether only some tests of the handout are graded.
     pub(crate) fn is_partial(&self) -> bool {
         !self.only.is_empty() || !self.suites.is_empty()
+    }
+}
+
+/// The options that `regrade` and `replay` share. They take all others from the grading.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Rerun {
+    /// The folder of results that `grade` wrote
+    #[arg(long, value_name = "DIR", default_value = "target/grading")]
+    pub(crate) out: PathBuf,
+    /// The handout, for merged results [default: that of the grading]
+    #[arg(long, value_name = "DIR")]
+    handout: Option<PathBuf>,
+    /// The hidden tests, for merged results [default: those of the grading]
+    #[arg(long, value_name = "DIR")]
+    hidden: Option<PathBuf>,
+}
+
+impl Rerun {
+    /// Returns the options that continue the grading.
+    pub(crate) fn options(self) -> Result<Options> {
+        let read = log::read(&self.out.join(log::FILE)).or_else(|_| log::read(&self.out.join(log::RESULTS)));
+        let (grading, _) = read.context("name the folder of results with `--out`")?;
+        let limits = grading.conditions.context("these results do not name their limits; grade again")?;
+
+        let kept = |name: &str| self.out.join(name).canonicalize().ok();
+        let handout = self.handout.or_else(|| kept(HANDOUT));
+        ensure!(handout.is_some(), "these results lack their handout; name it with `--handout`");
+        let hidden = self.hidden.or_else(|| kept(HIDDEN));
+        let lacks_hidden = grading.hidden.is_some() && hidden.is_none();
+        ensure!(!lacks_hidden, "it was graded with hidden tests; name them with `--hidden`");
+
+        Ok(Options {
+            handout,
+            hidden,
+            out: self.out,
+            resume: true,
+            suites: grading.suites.into_keys().collect(),
+            only: grading.only,
+            shown: grading.shown,
+            shard: grading.shard,
+            conditions: Conditions { isolation: Backend::name_of(&limits.isolation).to_owned(), ..limits },
+            ..Options::default()
+        })
     }
 }

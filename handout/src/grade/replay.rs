@@ -4,26 +4,19 @@ use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
-use format::GradedTree;
+use anyhow::{Context, Result, bail};
 
 use crate::console::{note, say};
-use crate::grade::intake::Content;
-use crate::grade::options::Options;
+use crate::grade::options::{Options, Rerun};
 use crate::grade::run::build::Builder;
 use crate::grade::run::exam::Exam;
-use crate::grade::run::prepare;
 use crate::grade::run::slot::{Built, Slot};
 use crate::grade::run::time::{Budget, Deadline};
+use crate::grade::run::{prepare, sources, traces};
 use crate::grade::store::log;
-use crate::sandbox::{Backend, End, jail};
-use crate::tree::{File, Tree};
+use crate::sandbox::End;
+use crate::tree::Tree;
 
-/// The folder with the graded files, among the results of a submission.
-const SOURCES: &str = "sources";
-/// The handout of a grading, and a link to its hidden tests, in its folder of results.
-const HANDOUT: &str = ".work/handout";
-const HIDDEN: &str = ".work/hidden";
 /// The programs of the latest replays, each in a folder that is named by the hash of its sources.
 const CACHE: &str = ".work/replays";
 const MOST_CACHED: usize = 16;
@@ -34,110 +27,48 @@ const MOST_CACHED: usize = 16;
 /// try a fix. No grade changes.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Replay {
-    /// The trace, as the report names it: submissions/NAME/traces/TEST.json
+    /// The trace, as the report names it: submissions/NAME/traces/TEST.json. A whole path needs no `--out`
     trace: PathBuf,
-    /// The folder of results, unless the path of the trace includes it
-    #[arg(long, value_name = "DIR", default_value = "target/grading")]
-    out: PathBuf,
+    #[command(flatten)]
+    rerun: Rerun,
     /// Commands for the viewer, such as `go 3; search violation`
     #[arg(long, short, value_name = "TEXT")]
     commands: Option<String>,
-    /// The handout, for merged results [default: that of the grading]
-    #[arg(long, value_name = "DIR")]
-    handout: Option<PathBuf>,
-    /// The hidden tests, for merged results [default: those of the grading]
-    #[arg(long, value_name = "DIR")]
-    hidden: Option<PathBuf>,
     /// The kind of sandbox, as for `grade`
     #[arg(long, value_name = "HOW", default_value = "auto")]
     isolation: String,
 }
 
-/// Keeps the graded files among the results of a submission, closed to the users that tests run as.
-pub(super) fn keep_sources(graded: &GradedTree, folder: &Path) -> Result<()> {
-    DirBuilder::new().mode(0o700).create(folder.join(SOURCES))?;
-    let files = graded
-        .taken
-        .iter()
-        .map(|(path, bytes)| (path.clone(), File { bytes: bytes.clone(), executable: false }));
-    Tree(files.collect()).write(&folder.join(SOURCES))
-}
-
-/// Keeps the handout of a grading, since the repository moves on.
-pub(super) fn keep_exam(options: &Options, exam: &Exam) -> Result<()> {
-    let link = options.out.join(HIDDEN);
-    let _not_there = fs::remove_file(&link);
-    if let Some(hidden) = &options.hidden {
-        std::os::unix::fs::symlink(hidden.canonicalize()?, link)?;
-    }
-    exam.tree.sync(&options.out.join(HANDOUT), &|_| false)
-}
-
 impl Replay {
     /// Replays; returns false if the trace still fails.
-    pub(crate) fn run(self) -> Result<bool> {
-        jail::close_memory()?;
-        let trace = self.trace.canonicalize().or_else(|_| self.out.join(&self.trace).canonicalize());
-        let trace = trace.with_context(|| {
-            format!(
-                "no `{}` here or in `{}`; name the folder of results with `--out`",
-                self.trace.display(),
-                self.out.display()
-            )
-        })?;
-        let unknown = || {
-            format!(
-                "`{}` is not a trace of a graded submission; `cargo lab replay` takes others",
-                trace.display()
-            )
-        };
-        let (folder, out) = trace.ancestors().nth(2).zip(trace.ancestors().nth(4)).with_context(unknown)?;
-        let (grading, class) = log::read(&out.join("results.jsonl")).with_context(unknown)?;
-        let mut tests =
-            class.values().filter(|graded| folder.ends_with(&graded.name)).flat_map(|graded| graded.tests());
-        let (suite, _) = tests
-            .find(|(_, record)| record.trace.as_ref().is_some_and(|path| trace.ends_with(path)))
-            .with_context(unknown)?;
-        let sources = Tree::read(&folder.join(SOURCES), &|_| false)
-            .context("these results lack the submission's files; grade it again")?;
-        let limits = grading.conditions.context("these results do not name their limits; grade again")?;
+    pub(crate) fn run(mut self) -> Result<bool> {
+        let given = self.trace.display();
+        let trace = self.trace.canonicalize().or_else(|_| self.rerun.out.join(&self.trace).canonicalize());
+        let trace =
+            trace.with_context(|| format!("no `{given}`; name the folder of results with `--out`"))?;
 
-        let kept = |name: &str| out.join(name).canonicalize().ok();
-        let handout = self
-            .handout
-            .or_else(|| kept(HANDOUT))
-            .context("these results lack their handout; name it with `--handout`")?;
-        let options = Options {
-            handout: Some(handout),
-            hidden: self.hidden.or_else(|| kept(HIDDEN)),
-            out: out.to_owned(),
-            suites: vec![suite.to_owned()],
-            seed: limits.seed,
-            memory_mib: limits.memory_mib,
-            compile_memory_mib: limits.compile_memory_mib.unwrap_or(limits.memory_mib),
-            seconds: limits.suite_seconds,
-            ..Options::default()
-        };
-        ensure!(
-            grading.hidden.is_none() || options.hidden.is_some(),
-            "it was graded with hidden tests; name them with `--hidden`"
-        );
-        let backend = Backend::named(&self.isolation)?;
-        note(format!("isolation: {}", backend.describe()));
-        let exam = Exam::read(&options, &backend)?;
+        let unknown =
+            || format!("`{given}` is not a trace of a graded submission; `cargo lab replay` takes others");
+        let out = trace.ancestors().skip(4).find(|folder| folder.join(log::RESULTS).exists());
+        let (folder, out) = trace.ancestors().nth(2).zip(out).with_context(unknown)?;
+        let (grading, _) = log::read(&out.join(log::RESULTS))?;
+        let mut tests = grading.tests();
+        let (suite, _) =
+            tests.find(|(suite, test)| trace.ends_with(traces::path(suite, test))).with_context(unknown)?;
+
+        self.rerun.out = out.to_owned();
+        let mut options = Options { suites: vec![suite.to_owned()], ..self.rerun.options()? };
+        options.conditions.isolation = self.isolation;
+        let exam = Exam::read(&options)?;
         if exam.handout.edition.grading_hash != grading.grading_hash || exam.hidden_hash() != grading.hidden {
             note("warning: these are not the tests that it was graded with");
         }
         let _alone = prepare::lock(out)?;
-        let (slot, viewer) = prepare::for_replay(&options, &exam, &backend)?;
+        let (slot, viewer) = prepare::for_replay(&options, &exam)?;
 
-        let copy = sources.0.into_iter().map(|(path, file)| (path, file.bytes)).collect();
-        let content = Content {
-            tree: GradedTree::new(&exam.handout, &exam.course()?.files, &copy),
-            ..Content::default()
-        };
-        let (tree, suite) = (content.over(&exam.tree), &exam.suites[0]);
-        let program = program(&slot, &exam, &tree, limits.compile_seconds, &out.join(CACHE))?;
+        let tree = sources::read(folder, &exam.course()?)?.over(&exam.tree);
+        let suite = &exam.suites[0];
+        let program = program(&slot, &exam, &tree, options.conditions.compile_seconds, &out.join(CACHE))?;
         slot.set(&tree)?;
         let trace = fs::read(&trace)?;
         let view = |arguments: &[&str]| slot.replay(&viewer, suite, &program, &trace, arguments);

@@ -3,8 +3,10 @@
 mod exports;
 mod folder;
 mod imports;
+mod laws;
 mod mistakes;
 mod pasting;
+mod regrades;
 mod repositories;
 mod reruns;
 mod sources;
@@ -259,9 +261,12 @@ impl Term {
         assert_eq!(book.lines().count(), truth.len() + 1);
         let summary = Vec::from_iter(decided.attention.iter().map(Question::line)).join("\n");
         for ((party, student), row) in truth.into_iter().zip(decided.students).zip(book.lines().skip(1)) {
-            assert!(student.doubts.iter().all(|doubt| summary.contains(doubt)), "{student:?}\n{summary}");
+            assert!(
+                student.doubts.iter().all(|doubt| summary.contains(&doubt.to_string())),
+                "{student:?}\n{summary}"
+            );
             if !student.doubts.is_empty() {
-                listed.push(student.doubts.join("; "));
+                listed.push(review::reason::joined(&student.doubts));
                 continue;
             }
             let points = row.rsplit(',').next().unwrap().parse().ok();

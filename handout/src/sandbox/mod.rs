@@ -91,6 +91,12 @@ impl Backend {
         }
     }
 
+    /// Returns the name of the kind that a log [describes](Self::describe).
+    pub(crate) fn name_of(description: &str) -> &'static str {
+        let fits = |name: &&str| Self::named(name).is_ok_and(|kind| kind.describe() == description);
+        ["bubblewrap", "namespaces", "user-namespaces", "limits"].into_iter().find(fits).unwrap_or("auto")
+    }
+
     fn unshare_options(user: bool) -> Vec<&'static str> {
         let mut options = vec!["--mount", "--pid", "--net", "--ipc", "--uts", "--fork", "--kill-child"];
         if user {

@@ -28,7 +28,7 @@ fn a_download_becomes_a_gradebook() {
     let grade = r#"umask 077; "$HANDOUT" grade class --source "$COURSE" --out out --roster class/roster.csv --strict"#;
     let (code, printed) = shell(here, grade);
     assert!(
-        code == 1 && printed.contains("needs a person: 1\n  notes\\u{1b}[2J.txt: not graded"),
+        code == 1 && printed.contains("flagged for review: 1\n  notes\\u{1b}[2J.txt: not graded"),
         "{printed}"
     );
     assert_eq!(
@@ -60,7 +60,7 @@ fn a_download_becomes_a_gradebook() {
     fs::write(class.path("out/marks.toml"), marks).unwrap();
     let (code, printed) = shell(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
     assert!(printed.contains("no longer among the submissions: eve"), "{printed}");
-    assert!(code == 1 && printed.contains("needs a person: 1\n  eve is no longer among"), "{printed}");
+    assert!(code == 1 && printed.contains("flagged for review: 1\n  eve is no longer among"), "{printed}");
     fs::write(class.path("out/marks.toml"), format!("{marks}[[reviewed]]\nreasons = ['eve is no longer']\n"))
         .unwrap();
     // The late policy needs Cyd's punctual attempt, and nothing is graded twice.
@@ -141,7 +141,7 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     let grade = format!("{resume} --deadline '2026-03-01 23:00 Europe/Berlin'");
     let printed = succeeds(here, &grade);
     for text in
-        ["platform: Git (3 uploads)", "can forge", "needs a person: 1", "no commit before the deadline"]
+        ["platform: Git (3 uploads)", "can forge", "flagged for review: 1", "no commit before the deadline"]
     {
         assert!(printed.contains(text), "{text}\n{printed}");
     }
@@ -159,11 +159,16 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     let pasted = Vec::from_iter(printed.lines().filter(|line| line.starts_with("      "))).join("\n");
     fs::write(class.path("out/marks.toml"), format!("{marks}{pasted}")).unwrap();
     let (code, printed) = shell(here, &format!("{grade} --strict"));
-    let question = "needs a person: 1\n  cs-1-bo: the work within its extension counts, but earlier work earns more: 41 against 31";
+    let question = "flagged for review: 1\n  cs-1-bo: the work within its extension counts, but earlier work earns more: 41 against 31";
     assert!(code == 1 && printed.contains(question), "{printed}");
     assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\nbo,Bo B,31\ncyd,Cyd C,31\n");
     let (code, printed) = shell(here, resume);
-    assert!(code == 2 && printed.contains("`--deadline` was"), "{printed}");
+    assert!(
+        code == 0
+            && printed.contains("grading the last commits until")
+            && printed.contains("grades changed: 0"),
+        "{printed}"
+    );
 
     // A regrade keeps the deadline. Bo's last commit is now late and earns less than the one before it, and Dee is new.
     let late = "[late]\ndue = '2026-02-28 23:00 Europe/Berlin'\npercent = 10\n";
@@ -171,7 +176,7 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     let regrade = resume.replace("--out out", "--out new --since out --tests t03");
     let printed =
         succeeds(here, &format!("cp -r clones/cs-1-{{ada,dee}}; echo dee,Dee D >> roster.csv; {regrade}"));
-    for text in ["choosing commits: 4 of 4", "needs a person: 1\n  cs-1-bo: earlier work earns more"] {
+    for text in ["choosing commits: 4 of 4", "Bo B: 31 → 41"] {
         assert!(printed.contains(text), "{text}\n{printed}");
     }
     assert_eq!(

@@ -15,6 +15,7 @@ mod shards;
 mod source;
 mod submissions;
 mod term;
+mod week;
 
 use std::fs;
 use std::net::TcpListener;
@@ -83,7 +84,7 @@ fn a_small_class_gets_what_it_earns() {
     assert!(code == Some(0) && printed.contains("fill it in, and run the same again"), "{printed}");
     let file = class.path("out/marks.toml");
     let begin = fs::read_to_string(&file).unwrap();
-    let about = "# 1 submission: echo t02_run_echo and another test, exited (see leaves-early)\n# [[comment]]\n# cluster = ";
+    let about = "# 1 submission failed echo t02_run_echo and 1 other test: exited (see leaves-early)\n# [[comment]]\n# cluster = ";
     let (_, cluster) = begin.split_once(about).unwrap();
     let cluster = cluster.lines().next().unwrap();
     let filled = format!(
@@ -93,7 +94,7 @@ fn a_small_class_gets_what_it_earns() {
     fs::write(&file, &filled).unwrap();
     let (code, printed) = mark();
     assert!(code == Some(0) && printed.contains("outsider echo t02_run_echo: 0 → 10"), "{printed}");
-    assert!(printed.contains("the marks change the points of 1 submission"), "{printed}");
+    assert!(printed.contains("grades changed: 1\n  outsider: 21 → 31"), "{printed}");
     assert_eq!(class.outcomes("out")["outsider"], "31 [pass, panicked, panicked, pass]");
     let read = |path: &str| fs::read_to_string(class.path("out").join(path)).unwrap();
     assert!(read("index.html").contains("class=\"other\" title=\"echo t02_run_echo: panicked, waived\""));
@@ -122,10 +123,25 @@ fn a_small_class_gets_what_it_earns() {
     let since = class.path("out").display().to_string();
     let output =
         class.grade("compared", &["--seed", "7", "--tests", "t02", "--since", &since]).output().unwrap();
-    let told = "since version 2026.1: 0 score changes\n  `--seed` was `none` and is `7`\n";
+    let told = "since the earlier grading, `--seed` was `none` and is `7`\ngrades changed: 0\n";
     assert!(text(&output).contains(told), "{}", text(&output));
     let page = fs::read_to_string(class.path("compared/index.html")).unwrap();
-    assert!(page.contains("graded in another way: `--seed` was `none` and is `7`."), "{page}");
+    assert!(page.contains("Since the earlier grading, `--seed` was `none` and is `7`."), "{page}");
+}
+
+#[test]
+fn only_memory_in_use_counts_against_the_limit() {
+    let class = Class::new();
+    class.asked("reserves", "std::hint::black_box(Vec::<u8>::with_capacity(1 << 30)); self.tally.add(1);");
+    class.asked(
+        "runs-away",
+        "let mut all = Vec::new(); loop { all.push(vec![1_u8; 1 << 20]); std::hint::black_box(&all); }",
+    );
+
+    let output = class.grade("out", &["--memory", "128"]).output().unwrap();
+    assert!(output.status.success(), "{}", text(&output));
+    assert_eq!(class.outcomes("out")["reserves"], "41 [pass, pass, pass, pass]");
+    assert_eq!(class.outcomes("out")["runs-away"], "21 [pass, killed, killed, pass]");
 }
 
 #[test]
@@ -175,7 +191,7 @@ fn hidden_tests_cannot_be_read_and_count() {
     // A regrade without them, for one test, says whose points are others than before.
     let since = class.path("out").display().to_string();
     let output = class.grade("again", &["--tests", "t02,t05", "--since", &since]).output().unwrap();
-    assert!(text(&output).contains("since version 2026.1: 0 score changes"), "{}", text(&output));
+    assert!(text(&output).contains("grades changed: 0"), "{}", text(&output));
     class.asked("reads-hidden", "self.tally.add(1);");
     // What instructors decided about the earlier grading holds for the tests that are not graded again.
     let marks = "[[waive]]\ntest = \"echo t05\"\nsubmissions = [\"counts-twice-from-nine\"]\nearned = 3\nwhy = \"nearly\"\n";
@@ -183,7 +199,7 @@ fn hidden_tests_cannot_be_read_and_count() {
     let output = submissions::handout(&["mark"]).arg(class.path("out")).output().unwrap();
     assert!(output.status.success(), "{}", text(&output));
     let output = class.grade("third", &["--tests", "t02", "--since", &since]).output().unwrap();
-    assert!(text(&output).contains("reads-hidden echo t02_run_echo: 0 → 10"), "{}", text(&output));
+    assert!(text(&output).contains("reads-hidden: 0 → 41"), "{}", text(&output));
 
     // All other results are as they were, and the earlier one of this test is kept. The new upload lacks only the hidden test.
     let outcomes: Vec<String> =

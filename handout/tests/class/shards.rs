@@ -29,7 +29,7 @@ done
 
 /// Returns the commands of the first example in a section of the pages.
 fn example(section: &str) -> String {
-    let page = include_str!("../../../docs/grading.md");
+    let page = include_str!("../../../docs/grading-reference.md");
     let section = page.split_once(&format!("## {section}\n")).expect("the section is there").1;
     let example = section.split("```").nth(1).expect("it has an example");
     example.lines().skip(1).collect::<Vec<_>>().join("\n").replace(SHARDS[0], SHARDS[1])

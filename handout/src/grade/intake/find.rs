@@ -36,8 +36,6 @@ pub(crate) struct Intake {
     pub(crate) downloads: BTreeSet<String>,
     /// The platforms of the downloads, each with the number of entries that are read by its rules.
     pub(crate) platforms: BTreeMap<Platform, usize>,
-    /// The platforms of the downloads that hold a class, rather than one upload.
-    pub(crate) exports: BTreeSet<Platform>,
     /// The names that several submissions had.
     namesakes: BTreeSet<String>,
 }
@@ -83,7 +81,6 @@ pub(crate) fn find(
         }
         finder.intake.strays.extend((finder.found.len() == before).then(|| path.display().to_string()));
     }
-    finder.intake.exports = finder.intake.platforms.keys().copied().collect();
     // Paths that are one upload each, as from `download/*`, are one download together.
     let around = uploads.first().and_then(|(path, ..)| Path::new(path).parent()?.file_name()).map(node::text);
     let entries = uploads.iter().map(|(_, name, node)| (name.clone(), node.clone())).collect();
@@ -388,7 +385,7 @@ fn stem<'a>(name: &'a str, node: &Node) -> &'a str {
 }
 
 /// Returns a name that is safe as the name of a folder.
-fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     let safe = |c: char| if c.is_alphanumeric() || "-_.@+ ".contains(c) { c } else { '_' };
     let name: String = name[..name.floor_char_boundary(200)].chars().map(safe).collect();
     if name.is_empty() || name.starts_with('.') { format!("_{name}") } else { name }

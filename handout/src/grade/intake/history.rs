@@ -13,7 +13,8 @@ use jiff::Timestamp;
 
 use super::git::{self, Revision};
 use super::layout::{self, Course};
-use crate::grade::intake::origin::{Commit, NO_COMMIT};
+use crate::grade::intake::origin::Commit;
+use crate::grade::review::reason::NO_COMMIT;
 use crate::grade::store::grades::Version;
 
 /// The most ancestors, and the most other lines of commits, that are compared.

@@ -19,7 +19,7 @@ mod submission;
 pub(super) mod tests;
 mod unpack;
 
-pub(crate) use find::{Intake, find, single};
+pub(crate) use find::{Intake, find, plain, single};
 pub(crate) use layout::Course;
 pub(crate) use submission::{Content, Submission};
 

@@ -48,10 +48,10 @@ pub(crate) struct Origin {
     /// The commit that is graded, if `--deadline` chose one.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) commit: Option<Commit>,
+    /// Whether `regrade` added it, so that it counts only through `[[replace]]`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_replacement: bool,
 }
-
-/// The refusal of a repository whose first commit is too late.
-pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
 
 /// The last commit before a deadline. Times are Unix times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,19 +100,6 @@ impl Origin {
     pub(crate) fn order(&self) -> (Option<i64>, Option<u64>) {
         let at = self.at.as_deref().and_then(|at| Written::parse(at).ok()?.range(&TimeZone::UTC).ok());
         (at.map(|[first, _]| first.as_second()), self.attachment)
-    }
-
-    /// Returns the course platform that named the upload. Repositories and plain names have none.
-    pub(crate) fn platform(&self) -> Option<Platform> {
-        let person = self.people.first()?;
-        let signs = [
-            (Platform::Canvas, person.canvas.or(self.attachment).is_some()),
-            (Platform::Moodle, person.moodle.is_some()),
-            (Platform::Brightspace, person.brightspace.is_some()),
-            (Platform::Blackboard, self.at.is_some() && person.ids.contains(&person.name)),
-            (Platform::Gradescope, self.at.is_some()),
-        ];
-        signs.into_iter().find_map(|(platform, fits)| fits.then_some(platform))
     }
 
     /// Returns whether the download may have earlier work too.

@@ -6,15 +6,15 @@ use jiff::Timestamp;
 use serde::Deserialize;
 
 use super::commit::{check_commit, doubt_about_age, doubts_without_commit};
-use super::{Applied, Fault, Marks};
-use crate::console::listed;
+use super::{Applied, Fault, Marks, Waive};
 use crate::grade::intake::origin::Origin;
 use crate::grade::marks::late::{self, Clue, Clues, Rules, Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::typed::Typed;
 use crate::grade::marks::versions::Comparison;
+use crate::grade::review::reason::Reason;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Adjustment, Graded, total};
+use crate::grade::store::grades::{Adjustment, total};
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;
@@ -38,7 +38,7 @@ pub(super) struct Submitted {
     at: Typed,
 }
 
-/// Points or a share to take off some submissions.
+/// Points or a share: to take off some submissions, or to set their totals to.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Deduct {
@@ -61,21 +61,20 @@ impl Marks {
     /// Counts the marks that are about an upload, by table, content and student.
     pub(crate) fn statements(&self) -> BTreeMap<(&'static str, String, &str), usize> {
         let mut all: Vec<(_, _, &[Typed])> = Vec::new();
-        all.extend(self.reviewed.iter().map(|mark| ("reviewed", String::new(), &*mark.submissions)));
-        all.extend(
-            self.award
-                .iter()
-                .map(|mark| ("award", format!("{} {}", mark.points, mark.why), &*mark.submissions)),
-        );
-        for Deduct { submissions, points, percent, why } in &self.deduct {
-            all.push(("deduct", format!("{} {why}", points.or(*percent).unwrap_or_default()), submissions));
+        all.extend(self.reviews().map(|mark| ("reviewed", String::new(), &*mark.submissions)));
+        for Award { submissions, points, why } in &self.award {
+            all.push(("award", format!("{points} {why}"), submissions));
         }
-        for mark in &self.waive {
-            all.push((
-                "waive",
-                format!("{} {}", mark.test, mark.why),
-                mark.submissions.as_deref().unwrap_or_default(),
-            ));
+        for (table, marks) in [("deduct", &self.deduct), ("total", &self.total)] {
+            for Deduct { submissions, points, percent, why } in marks {
+                all.push((table, format!("{} {why}", points.or(*percent).unwrap_or_default()), submissions));
+            }
+        }
+        for Waive { test, why, submissions, .. } in &self.waive {
+            all.push(("waive", format!("{test} {why}"), submissions.as_deref().unwrap_or_default()));
+        }
+        for mark in &self.replace {
+            all.push(("replace", mark.with.to_string(), std::slice::from_ref(&mark.submission)));
         }
         for Submitted { submission, at } in &self.submitted {
             all.push(("submitted", at.to_string(), std::slice::from_ref(submission)));
@@ -181,16 +180,33 @@ impl Marks {
                 }
             }
         }
+        self.set_totals(class, names, applied);
         check_maximum(class, applied);
-        for Graded { name, deductions, awards, .. } in &class.graded {
-            applied.done.extend(
-                deductions.iter().map(|one| format!("{name}: {} points off: {}", one.points, one.why)),
-            );
-            applied
-                .done
-                .extend(awards.iter().map(|one| format!("{name}: {} points added: {}", one.points, one.why)));
+        for graded in &class.graded {
+            applied.done.extend(graded.adjustments().map(|line| format!("{}: {line}", graded.name)));
         }
         rulings
+    }
+
+    /// Applies `[[total]]` as the award or the deduction that leads to it.
+    fn set_totals(&self, class: &mut Class, names: &Names, applied: &mut Applied) {
+        for Deduct { submissions, points, percent, why } in &self.total {
+            let wanted = points.xor(percent.map(|percent| class.points() * percent / 100.0));
+            let Some(wanted @ 0.0..=1e6) = wanted else {
+                applied.fail(
+                    Fault::Invalid,
+                    format!("total `{why}`: give either `points` or `percent`, from 0"),
+                );
+                continue;
+            };
+
+            for target in applied.each("total", names, submissions) {
+                match target {
+                    Target::Submission(at) => class.graded[at].set_total(wanted, why),
+                    Target::Absent(row) => *applied.awarded.entry(row).or_default() = wanted,
+                }
+            }
+        }
     }
 
     fn deducted_percent(&self, names: &Names) -> BTreeMap<Target, f64> {
@@ -232,7 +248,7 @@ impl Marks {
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let of_cut_off = cut_off.as_ref().filter(|_| rules.is_none()).map(Rules::of_cut_off);
         let deducted = self.deducted_percent(names);
-        let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
+        let mut rulings = Vec::new();
         for (at, graded) in class.graded.iter_mut().enumerate() {
             if applied.disowned.contains(&at) {
                 rulings.push(Ruling::default());
@@ -252,14 +268,12 @@ impl Marks {
             };
             let mut ruling = match &rules {
                 Some(Ok(rules)) => rules.apply(graded, &clues),
-                Some(Err(error)) => Ruling { error: Some(error.clone()), ..plain() },
+                Some(Err(error)) => Ruling { error: Some(Reason::inspect(error)), ..plain() },
                 None => plain(),
             };
             if let Some((cut_off, commit)) = cut_off.as_ref().zip(graded.origin.commit.as_ref()) {
                 check_commit(commit, late::extended(cut_off, &clues.extensions), &mut ruling);
-                ruling
-                    .doubts
-                    .extend(doubt_about_age(commit, graded.origin.late, cut_off, due).map(str::to_owned));
+                ruling.doubts.extend(doubt_about_age(commit, graded.origin.late, cut_off, due));
             }
             ruling.doubts.extend(doubts_without_commit(graded, &clues.extensions));
             let valid = rules.as_ref().and_then(|rules| rules.as_ref().ok());
@@ -282,26 +296,18 @@ impl Marks {
             if let Some(error) = &ruling.error {
                 // Other errors are those of the roster or the download.
                 let in_force = valid.or(of_cut_off.as_ref());
-                if in_force.is_none_or(|rules| rules.lacks_due(error) || !rules.can_read(&own)) {
+                if in_force.is_none_or(|rules| *error == Reason::NoDue || !rules.can_read(&own)) {
                     applied.fault = Some(Fault::Invalid);
                 }
-                failed.entry(error.clone()).or_default().push(&graded.name);
+                applied.unjudged.entry(error.clone()).or_default().push(at);
             }
             rulings.push(Ruling { points: graded.earned(), ..ruling });
         }
-        applied
-            .problems
-            .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
-        if due.is_some()
-            && class.graded.len() >= SMALLEST_CLASS
-            && class
-                .graded
-                .iter()
-                .enumerate()
-                .all(|(at, one)| one.origin.late || applied.disowned.contains(&at))
-        {
+
+        let is_late = |at: usize| class.graded[at].origin.late || applied.disowned.contains(&at);
+        if due.is_some() && class.graded.len() >= SMALLEST_CLASS && (0..class.graded.len()).all(is_late) {
             for ruling in &mut rulings {
-                ruling.doubts.push("the whole class is late, so `due` may be wrong".to_owned());
+                ruling.doubts.push(Reason::inspect("the whole class is late, so `due` may be wrong"));
             }
         }
         rulings

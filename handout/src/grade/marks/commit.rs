@@ -3,8 +3,9 @@
 use jiff::Zoned;
 
 use crate::grade::intake::dates;
-use crate::grade::intake::origin::{Commit, NO_COMMIT};
+use crate::grade::intake::origin::Commit;
 use crate::grade::marks::late::{Clue, Extension, Ruling};
+use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::store::grades::Graded;
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
@@ -15,21 +16,21 @@ pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zone
                 |time: i64| deadline.as_ref().is_none_or(|deadline| time <= deadline.timestamp().as_second());
             let until = deadline.as_ref().map_or("now".to_owned(), dates::show);
             if !is_in_time(commit.time) || commit.next.is_some_and(is_in_time) {
-                ruling.doubts.push(format!("another commit is the last before its deadline ({until}); run `grade` again with `--resume`"));
+                ruling.doubts.push(Reason::OtherCommit { until: until.clone() });
             }
             let shown = format!("commits until {until} (`--deadline` and extensions)");
             ruling.deadline =
                 if ruling.deadline.is_empty() { shown } else { format!("{}; {shown}", ruling.deadline) };
         }
-        Err(error) => ruling.error = Some(format!("{error:#}")),
+        Err(error) => ruling.error = Some(Reason::Inspect(format!("{error:#}"))),
     }
 }
 
 /// Returns a doubt for each extension of a repository that had no commit in time.
-pub(super) fn doubts_without_commit(graded: &Graded, extensions: &[Clue<Extension>]) -> Vec<String> {
-    let has_none = graded.refused.as_ref().is_some_and(|why| why.contains(NO_COMMIT));
-    let sources = extensions.iter().filter(|_| has_none).map(|clue| &clue.source);
-    sources.map(|source| format!("if its {source} is new, run `grade` again with `--resume`")).collect()
+pub(super) fn doubts_without_commit(graded: &Graded, extensions: &[Clue<Extension>]) -> Vec<Reason> {
+    let has_none = graded.refused.as_ref().is_some_and(|why| Stored::parse(why) == Stored::NoCommit);
+    let sources = extensions.iter().filter(|_| has_none).map(|clue| clue.source.clone());
+    sources.map(|extension| Reason::ExtensionWithoutCommit { extension }).collect()
 }
 
 /// Returns a reason to doubt that a commit was chosen by the right deadline, or that its work is late.
@@ -38,14 +39,14 @@ pub(super) fn doubt_about_age(
     is_late: bool,
     cut_off: &Zoned,
     due: Option<&Zoned>,
-) -> Option<&'static str> {
+) -> Option<Reason> {
     let seconds = |at: &Zoned| at.timestamp().as_second();
     if commit.next.zip(due).is_some_and(|(next, due)| next <= seconds(due)) {
-        Some("a punctual commit is not graded, since `--deadline` is before `due`")
+        Some(Reason::inspect("a punctual commit is not graded, since `--deadline` is before `due`"))
     } else if due.is_none() && seconds(cut_off).saturating_sub(commit.time) > dates::TERM.as_secs() {
-        Some("the graded commit is far from `--deadline`")
+        Some(Reason::inspect("the graded commit is far from `--deadline`"))
     } else {
         (is_late && commit.is_shallow)
-            .then_some("the clone is shallow, so its work may be older than it seems")
+            .then(|| Reason::inspect("the clone is shallow, so its work may be older than it seems"))
     }
 }

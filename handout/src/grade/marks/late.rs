@@ -17,6 +17,7 @@ use serde::Deserialize;
 use crate::console::count;
 use crate::grade::intake::dates::{self, DAY, TERM, Written};
 use crate::grade::marks::typed::Typed;
+use crate::grade::review::reason::Reason;
 use crate::grade::store::grades::Graded;
 
 /// The table `[late]`. Percentages are of the points that the submission earned.
@@ -88,15 +89,16 @@ pub(crate) fn extended(due: &Zoned, extensions: &[Clue<Extension>]) -> Result<Op
 }
 
 /// Returns a doubt about an extension whose end seems mistyped.
-pub(crate) fn mistyped(due: &Zoned, extension: &Clue<Extension>) -> Option<String> {
+pub(crate) fn mistyped(due: &Zoned, extension: &Clue<Extension>) -> Option<Reason> {
+    let source = &extension.source;
     let Extension::Until(text) = &extension.value else { return None };
     let written = Written::parse(text).ok()?;
     let until = written.deadline(written.zone.as_ref().unwrap_or(due.time_zone())).ok()?;
     if until.duration_since(due).abs() > TERM {
-        return Some(format!("an extension is far from the deadline: {}", extension.source));
+        return Some(Reason::Inspect(format!("an extension is far from the deadline: {source}")));
     }
     (until.time_zone().iana_name().is_some() && written.contradicts(&until))
-        .then(|| format!("the offset of an extension contradicts the time zone: {}", extension.source))
+        .then(|| Reason::Inspect(format!("the offset of an extension contradicts the time zone: {source}")))
 }
 
 fn days_after(time: &Zoned, days: i64) -> Result<Zoned> {
@@ -123,11 +125,17 @@ pub(crate) struct Ruling {
     /// The points after waivers and the late policy, before other marks.
     pub(crate) points: f64,
     /// The conflicts that need a person.
-    pub(crate) doubts: Vec<String>,
+    pub(crate) doubts: Vec<Reason>,
     /// A doubt that needs no answer.
     pub(crate) warning: Option<String>,
     /// The information that the policy lacks.
-    pub(crate) error: Option<String>,
+    pub(crate) error: Option<Reason>,
+}
+
+impl Ruling {
+    pub(crate) fn flag(&mut self, text: impl Into<String>) {
+        self.doubts.push(Reason::inspect(text));
+    }
 }
 
 /// A valid policy.
@@ -236,11 +244,6 @@ impl Rules<'_> {
         self.policy.due.as_ref().and(self.dues.first())
     }
 
-    /// Returns whether the policy lacks a deadline, and this error of a ruling says so.
-    pub(crate) fn lacks_due(&self, error: &str) -> bool {
-        self.needs_due().is_err_and(|own| own.to_string() == error)
-    }
-
     /// Returns whether all these times and extensions are valid.
     pub(crate) fn can_read(&self, clues: &Clues) -> bool {
         let due = &self.dues[0];
@@ -264,7 +267,8 @@ impl Rules<'_> {
             ..Ruling::default()
         };
         if let Err(error) = self.judge(graded, &times, &clues.extensions, &mut ruling) {
-            ruling.error = Some(format!("{error:#}"));
+            ruling.error =
+                Some(error.downcast().unwrap_or_else(|error| Reason::Inspect(format!("{error:#}"))));
         }
         // No penalty could change anything.
         if graded.tests().all(|(_, record)| record.earned == 0.0) && graded.versions.is_empty() {
@@ -296,18 +300,15 @@ impl Rules<'_> {
         let (days, needs_zone) = self.least(by_zone.into_iter().map(|(days, _)| days).collect());
         ruling.deadline.clone_from(&days.deadline);
         if days.is_disputed {
-            ruling.doubts.push(format!(
-                "its times disagree ({}), so the first applies; add `[[submitted]]` or `[[extension]]`",
-                ruling.time
-            ));
+            ruling.doubts.push(Reason::TimesDisagree { times: ruling.time.clone() });
         }
         if are_extensions_in_conflict {
             let sources = Vec::from_iter(extensions.iter().map(|clue| clue.source.as_str())).join("; ");
-            ruling.doubts.push(format!("its extensions disagree ({sources}), so the longest applies"));
+            ruling.flag(format!("its extensions disagree ({sources}), so the longest applies"));
         }
         if needs_zone {
             let advice = "so the least penalty applies; name the `zone` in `[late]`";
-            ruling.doubts.push(format!("a change of the clocks may decide its penalty, {advice}"));
+            ruling.flag(format!("a change of the clocks may decide its penalty, {advice}"));
         }
         ruling.warning = self.daylight_saving(&days, times, extensions);
         graded.origin.late = days.least > 0 || graded.origin.late && days.most > 0;
@@ -325,11 +326,7 @@ impl Rules<'_> {
             }
         }
         if !is_known && self.penalty(days.least) != self.penalty(days.most) {
-            ensure!(
-                !times.is_empty(),
-                "the time is unknown; add `[[submitted]]`, or a column `submitted` to the roster"
-            );
-            anyhow::bail!("late by an unknown time, so the least penalty applies; add `[[submitted]]`");
+            anyhow::bail!(if times.is_empty() { Reason::NoTime } else { Reason::UnknownDelay });
         }
         Ok(())
     }
@@ -401,7 +398,7 @@ impl Rules<'_> {
         for clue in times {
             if self.instants(&clue.value, due)?.into_iter().flatten().any(is_far) {
                 let time = describe(clue);
-                ruling.doubts.push(format!("a time is far from the deadline, so it is not used: {time}"));
+                ruling.flag(format!("a time is far from the deadline, so it is not used: {time}"));
             } else {
                 plausible.push(*clue);
             }
@@ -460,10 +457,7 @@ impl Rules<'_> {
     }
 
     fn needs_due(&self) -> Result<()> {
-        ensure!(
-            self.policy.due.is_some(),
-            "`[late]` needs a deadline, such as `due = \"2026-03-01 23:59 America/New_York\"`"
-        );
+        ensure!(self.policy.due.is_some(), Reason::NoDue);
         Ok(())
     }
 

@@ -6,29 +6,29 @@ mod commit;
 pub(super) mod late;
 pub(crate) mod misfits;
 pub(super) mod names;
+mod replace;
 pub(super) mod typed;
 pub(super) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use jiff::Zoned;
-use portable::titles::title;
 use serde::Deserialize;
 
-use crate::console::count;
 use crate::grade::marks::late::Policy;
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::typed::Typed;
 use crate::grade::report::cluster;
+use crate::grade::review::reason::Reason;
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, SuiteGrade};
 use crate::results::Record;
 
 use adjust::{Award, Deduct, Extension, Submitted};
+use replace::Replace;
 
 /// The file's name, in the folder of results.
 pub(crate) const FILE: &str = "marks.toml";
@@ -45,7 +45,20 @@ pub(crate) struct Marks {
     submitted: Vec<Submitted>,
     deduct: Vec<Deduct>,
     award: Vec<Award>,
+    total: Vec<Deduct>,
+    replace: Vec<Replace>,
+    pub(crate) overwrite: Vec<Overwrite>,
     reviewed: Vec<Reviewed>,
+    /// Reviews of students without a submission, under a name that states the effect.
+    zero_if_absent: Vec<Reviewed>,
+}
+
+/// A grade on the platform that the computed one may replace.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Overwrite {
+    pub(crate) student: Typed,
+    pub(crate) platform_grade: Typed,
 }
 
 /// The students of a submission, as the roster names them.
@@ -105,6 +118,8 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
+    /// The submissions that the late policy cannot judge, by its error.
+    pub(crate) unjudged: BTreeMap<Reason, Vec<usize>>,
     /// The worst error among these problems. A missing time does not count, nor does a comment or a review that fits nothing.
     pub(crate) fault: Option<Fault>,
     /// The targets of each name in a mark that decides points; none if the name does not fit.
@@ -171,8 +186,15 @@ impl Applied {
         Some(at)
     }
 
-    pub(crate) fn misnamed(&self, target: Target) -> Option<String> {
-        self.ambiguous.get(&target).cloned()
+    /// Returns the problems, including those of the late policy.
+    pub(crate) fn failures(&self, class: &[Graded]) -> Vec<String> {
+        let late =
+            self.unjudged.iter().map(|(error, all)| format!("late: {}: {error}", names::of(class, all)));
+        self.problems.iter().cloned().chain(late).collect()
+    }
+
+    pub(crate) fn misnamed(&self, target: Target) -> Option<Reason> {
+        self.ambiguous.get(&target).map(Reason::inspect)
     }
 }
 
@@ -205,7 +227,7 @@ impl Marks {
         lapsed: &BTreeSet<String>,
         applied: &mut Applied,
     ) {
-        let reviewed = self.reviewed.iter().flat_map(|mark| &mark.submissions);
+        let reviewed = self.reviews().flat_map(|mark| &mark.submissions);
         // A review that fits nothing only leaves a question open. Its submission may have been withdrawn.
         let named = applied.named.clone();
         for name in reviewed.filter(|name| !lapsed.contains(&***name)) {
@@ -238,25 +260,22 @@ impl Marks {
 
     /// Returns whether a reason to look at a submission is settled for the whole class.
     pub(crate) fn settles(&self, concern: &str) -> bool {
-        self.reviewed
-            .iter()
-            .flat_map(|mark| &mark.reasons)
-            .any(|reason| !reason.is_empty() && concern.starts_with(reason))
+        let mut reasons = self.reviews().flat_map(|mark| &mark.reasons);
+        reasons.any(|reason| !reason.is_empty() && concern.starts_with(reason))
+    }
+
+    fn reviews(&self) -> impl Iterator<Item = &Reviewed> {
+        self.reviewed.iter().chain(&self.zero_if_absent)
     }
 
     /// Returns the students that are named for some submissions.
     pub(crate) fn teams(&self, class: &[Graded], applied: &mut Applied) -> BTreeMap<usize, &[Typed]> {
         let (names, mut teams) = (Names::of(class, None), BTreeMap::new());
         for team in &self.team {
-            if applied
-                .one("team", &names, &team.submission)
-                .and_then(|at| teams.insert(at, &*team.members))
-                .is_some()
-            {
-                applied.fail(
-                    Fault::Unfit,
-                    format!("team: `{}` has two tables; the last applies", &*team.submission),
-                );
+            let Some(at) = applied.one("team", &names, &team.submission) else { continue };
+            if teams.insert(at, &*team.members).is_some() {
+                let problem = format!("team: `{}` has two tables; the last applies", &*team.submission);
+                applied.fail(Fault::Unfit, problem);
             }
         }
         applied.disowned =
@@ -335,8 +354,9 @@ impl Comment {
         match (&self.cluster, &self.submission) {
             (Some(id), None) => {
                 let mut names = BTreeSet::new();
-                for Graded { name, suites, .. } in &mut class.graded {
-                    for SuiteGrade { suite, tests, .. } in suites {
+                for Graded { name, suites, versions, .. } in &mut class.graded {
+                    let earlier = versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
+                    for SuiteGrade { suite, tests, .. } in suites.iter_mut().chain(earlier) {
                         for record in tests.iter_mut().filter(|record| !record.passes()) {
                             if cluster::has_id(suite, record, id) {
                                 add(record, text);
@@ -367,47 +387,32 @@ fn add(record: &mut Record, text: &str) {
 /// Returns a file to begin with: an explanation, and the failures of the class with the numbers that name them.
 fn template(class: &Class) -> String {
     let mut text = String::from(
-        "# Your decisions about this grading. Run `cargo handout mark` on this folder after every change: nothing is compiled
-# or run, and decisions that are no longer here are undone. `grade … --since` copies this file.
+        "# Your decisions about this grading. After each change, run `cargo handout mark` on this folder. It runs no tests, and
+# prints the grades that change. Delete a table to undo it. docs/gradebooks.md lists all tables.
 #
-# The late policy. Without it, late work loses no points.
-#
+# The late policy. On Canvas, use Canvas's own policy instead: its download has no times. Never use both.
 # [late]
 # due = 2026-03-01T23:59:00
 # zone = \"America/New_York\"
 # percent_per_day = 10
 #
-# A test that gives all its points, or as many as `earned` says, whatever its result is: to these submissions, or, without
-# that line, to all. Submissions with contradicting results get their points here as well, once you have looked.
-# With `at_least` in place of `earned`, no submission loses points.
+# Moves that deadline for some students.
+# [[extension]]
+# submissions = [\"bob\"]
+# days = 2
 #
+# Gives all points of a test to some students, or without `submissions` to everybody.
 # [[waive]]
 # test = \"part3 t07\"
 # submissions = [\"ada\", \"bob\"]
 # why = \"the text of this test was wrong until Monday\"
 #
-# A comment that students read, for one submission or for all who share a failure.
-#
-# [[comment]]
-# submission = \"ada\"
-# text = \"A pleasure to read.\"
-#
-# docs/gradebooks.md explains the other tables: extension, submitted, deduct, award, team and reviewed.
-#
-# The failures of this class, the most frequent first:
+# The failures of this class, the most frequent first. A comment goes into the feedback of all who share the failure.
 ",
     );
     for cluster in cluster::clusters(class) {
-        let detector = cluster.detector.map(|name| format!(", {}", title(name))).unwrap_or_default();
-        let _never_fails = write!(
-            text,
-            "\n# {}: {}, {}{detector} (see {})\n# [[comment]]\n# cluster = \"{}\"\n# text = \"\"\n",
-            count(cluster.members.len(), "submission"),
-            cluster.tests_in_words(),
-            cluster.cause,
-            cluster.exemplar.0.name,
-            cluster.id,
-        );
+        let table = format!("# [[comment]]\n# cluster = \"{}\"\n# text = \"\"", cluster.id);
+        text += &format!("\n# {} (see {})\n{table}\n", cluster.heading(), cluster.exemplar.0.name);
     }
     text
 }
@@ -427,10 +432,15 @@ pub(crate) fn take_along(from: &Path, out: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Writes a file to begin with, and returns its path.
-pub(crate) fn begin(class: &Class, out: &Path) -> Result<PathBuf> {
+/// Adds a table to the marks, or to the template if there are none. Returns the file's path.
+pub(crate) fn append(table: &str, out: &Path) -> Result<PathBuf> {
     let path = out.join(FILE);
-    fs::write(&path, template(class)).with_context(|| format!("cannot write `{}`", path.display()))?;
+    let old = if is_present(&path) { portable::read_text(&path)? } else { template(&Class::read(out)?) };
+    let text = format!("{old}\n{table}");
+    toml_edit::de::from_str::<Marks>(&text)
+        .with_context(|| format!("add this to {FILE} yourself:\n{table}"))?;
+
+    fs::write(&path, text).with_context(|| format!("cannot write `{}`", path.display()))?;
     Ok(path)
 }
 
@@ -520,7 +530,7 @@ mod tests {
     fn the_file_to_begin_with_decides_nothing_until_it_is_filled_in() {
         let mut class = class();
         let text = template(&class);
-        assert!(text.contains("# 2 submissions: part2 t02_search_b, violated"), "{text}");
+        assert!(text.contains("# 2 submissions failed part2 t02_search_b: violated"), "{text}");
         let applied = marks(&text).applied(&mut class);
         assert!(applied.done.is_empty() && applied.problems.is_empty(), "{applied:?}");
         let mut filled = String::new();
@@ -592,7 +602,7 @@ mod tests {
                 (at.map(str::to_owned), at.is_none(), vec!["ada_1_2_work".to_owned()]);
             let applied = marks(&format!("{policy}{more}")).applied(&mut class);
             assert_eq!(
-                (class.graded[0].earned(), applied.problems.len()),
+                (class.graded[0].earned(), applied.failures(&class.graded).len()),
                 (earned, problems),
                 "{at:?} {more} {applied:?}"
             );

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, bail, ensure};
 use unicode_normalization::UnicodeNormalization;
 
+use crate::console::listed;
 use crate::grade::roster::{Matches, Roster};
 use crate::grade::store::grades::Graded;
 
@@ -63,6 +64,13 @@ impl<'a> Names<'a> {
         (found, is_team)
     }
 
+    /// Returns whether a submission is that of a student who has no open match.
+    pub(crate) fn is_counted(&self, at: usize) -> bool {
+        self.roster.is_none_or(|(_, matches)| {
+            matches.entries.values().any(|entry| entry.submission.is_some() && entry.candidates.contains(&at))
+        })
+    }
+
     /// Returns whether a target is the submission of several students.
     pub(crate) fn is_shared(&self, target: Target) -> bool {
         let Target::Submission(at) = target else { return false };
@@ -89,4 +97,9 @@ impl<'a> Names<'a> {
             _ => bail!("`{name}` fits several submissions or students"),
         }
     }
+}
+
+/// Returns the names of some submissions, in one line.
+pub(crate) fn of(class: &[Graded], positions: &[usize]) -> String {
+    listed(positions.iter().map(|at| &class[*at].name))
 }

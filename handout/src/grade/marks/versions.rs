@@ -2,15 +2,12 @@
 //!
 //! For each smaller penalty, the last version with that penalty on each branch is compared. It is graded only if it could earn more.
 
-use std::cmp::Ordering;
-
-use jiff::Timestamp;
-
 use crate::grade::marks::late::{Clue, Extension, Rules, Ruling, Time};
 use crate::grade::review::machine;
-use crate::grade::store::grades::{Adjustment, Graded, Grading, SuiteGrade, Version, cause, cents, total};
-
-const UNGRADED: &str = "earlier work may earn more than the late one; run `grade` again with `--resume`";
+use crate::grade::review::reason::Reason;
+use crate::grade::store::grades::{
+    Graded, Grading, SuiteGrade, Version, cause, cents, earlier_folder, total,
+};
 
 /// Completes the versions in a download with the results in the log, and with the uploads that it no longer has.
 pub(crate) fn carry_over(
@@ -48,48 +45,6 @@ pub(crate) fn carry_over(
     versions
 }
 
-const REVERTED: &str = "an earlier run has graded a newer upload, so this download may be out of date";
-const REWRITTEN: &str = "an earlier run has graded a commit that its history no longer has";
-
-/// Returns a doubt if work with these versions takes the place of graded work that it does not follow.
-pub(crate) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>) -> Option<String> {
-    if new.refused.is_some() {
-        return loss_by_refusal(versions);
-    }
-    let old = old?;
-    let known = |doubt| old.doubts.iter().any(|other| other == doubt);
-    if let Some((before, now)) = old.origin.commit.as_ref().zip(new.origin.commit.as_ref()) {
-        let [was, is] = [before, now].map(|commit| commit.unchanged_since.unwrap_or(commit.time));
-        let at = Timestamp::from_second(was).ok().map(|time| time.to_string());
-        let is_kept = old.hash == new.hash && is <= was
-            || versions.iter().any(|version| version.at == at)
-            || now.next.is_some_and(|next| next <= before.time)
-            || old.doubts.iter().any(|doubt| doubt.starts_with("untouched"));
-        return (!is_kept || known(REWRITTEN)).then(|| REWRITTEN.to_owned());
-    }
-    let are_ordered = [new, old].iter().all(|one| one.origin.order() != (None, None));
-    let is_reverted = match new.origin.order().cmp(&old.origin.order()) {
-        _ if old.hash == new.hash => known(REVERTED),
-        Ordering::Less if are_ordered => true,
-        Ordering::Greater if are_ordered => false,
-        _ => old.versions.iter().any(|version| version.id == new.hash),
-    };
-    is_reverted.then(|| REVERTED.to_owned())
-}
-
-/// Returns a doubt if an upload that cannot be read takes the place of one with points.
-fn loss_by_refusal(versions: &[Version]) -> Option<String> {
-    let last = versions.iter().rfind(|version| version.is_replaced && version.earned() > 0.0)?;
-    Some(format!("an earlier run has graded another upload, with {} points", last.earned()))
-}
-
-/// Returns whether a doubt names points that earlier work would add, which an award may then make up for.
-pub(crate) fn is_shortfall(doubt: &str) -> bool {
-    ["work that was authored", "the work within its extension", "the late upload counts"]
-        .iter()
-        .any(|start| doubt.starts_with(start))
-}
-
 /// The late policy as it applies to one submission.
 pub(crate) struct Comparison<'a> {
     pub(crate) rules: &'a Rules<'a>,
@@ -109,9 +64,8 @@ impl Comparison<'_> {
         let all = self.grading.points_in(false) + self.grading.points_in(true);
         let latest = graded.earned();
         if ruling.percent > 0.0 && graded.origin.has_history() && !graded.knows_versions {
-            ruling.doubts.push(UNGRADED.to_owned());
+            ruling.doubts.push(Reason::UngradedEarlierWork);
         }
-        let mut counted = None;
         let less_late = self
             .candidates(&graded.versions, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
         // An extension or a stated time must not cost the points of work that was less late without it.
@@ -131,46 +85,48 @@ impl Comparison<'_> {
             }
             let Some(suites) = &version.suites else {
                 if version.is_replaced {
-                    ruling.doubts.push(
-                        "an older download has earlier work that was never graded, and may earn more"
-                            .to_owned(),
-                    );
+                    ruling
+                        .flag("an older download has earlier work that was never graded, and may earn more");
                     continue;
                 }
-                ruling.doubts.push(UNGRADED.to_owned());
+                ruling.doubts.push(Reason::UngradedEarlierWork);
                 return Some(at);
             };
             let (points, time) = (after_penalty(version.earned()), self.rules.show(&time(version)));
             if !version.is_replaced && self.is_undecided(suites) {
-                ruling.doubts.push(format!("some tests of its earlier work ({time}) are undecided"));
+                ruling.flag(format!("some tests of its earlier work ({time}) are undecided"));
             }
             if !is_better(version.earned()) {
                 continue;
             }
-            if version.is_rewritten {
-                ruling.doubts.push(format!("work that was authored earlier ({time}), and is on another branch or was amended or rebased, would earn {points}"));
-                continue;
-            }
-            if !self.extensions.is_empty() && unextended.contains(&(at, percent)) {
-                ruling.doubts.push(format!("the work within its extension counts, but earlier work earns more: {points} against {latest}"));
-                continue;
-            }
-            if version.is_replaced || self.is_overruled || percent.is_none() {
+
+            let text = if version.is_rewritten {
+                format!(
+                    "work that was authored earlier ({time}), and is on another branch or was amended or rebased, would earn {points}"
+                )
+            } else if !self.extensions.is_empty() && unextended.contains(&(at, percent)) {
+                format!(
+                    "the work within its extension counts, but earlier work earns more: {points} against {latest}"
+                )
+            } else if version.is_replaced || self.is_overruled || percent.is_none() {
                 let is_undated = version.at.is_none() && graded.origin.attachment.is_none();
                 let proviso = if is_undated { ", if that was punctual" } else { "" };
-                ruling.doubts.push(format!(
+                format!(
                     "the late upload counts, but an earlier one earned more: {points} against {latest}{proviso}"
-                ));
+                )
+            } else {
+                // A problem of the latest work may be why it earns less.
+                if !graded.versions.iter().any(|version| version.counts) {
+                    ruling.doubts.extend(graded.concerns());
+                }
+                let note = format!(
+                    "earlier work earns more, so it counts and its tests are shown: {points} points ({time}) against {latest} for the latest work"
+                );
+                count(graded, at, percent.unwrap_or(0.0), note);
                 continue;
-            }
-            let why = format!(
-                "earlier work earns more, so it counts: {points} points ({time}) against {latest} for the latest work"
-            );
-            count(graded, at, points, percent > Some(0.0));
-            counted = Some(why);
+            };
+            ruling.doubts.push(Reason::BetterEarlierWork { text, points: points.to_string() });
         }
-        graded.notes.extend(counted.iter().map(|why| format!("{why}, whose tests are shown")));
-        ruling.doubts.extend(counted);
         if let Some(version) = graded.versions.iter().find(|version| version.counts) {
             ruling.time += &format!("; the earlier work that counts: {}", self.rules.show(&time(version)));
         }
@@ -234,19 +190,18 @@ fn time(version: &Version) -> Time {
     version.at.clone().map_or(flag, Time::At)
 }
 
-/// Replaces the late penalty by the difference to the points of a version.
-fn count(graded: &mut Graded, at: usize, points: f64, is_late: bool) {
+/// Puts the results of a version, with its own late penalty, in the place of the latest work's.
+fn count(graded: &mut Graded, at: usize, percent: f64, note: String) {
     for (other, version) in graded.versions.iter_mut().enumerate() {
         version.counts = other == at;
     }
-    graded.origin.late = is_late;
+    graded.counted = Some(earlier_folder(&graded.name, &graded.versions[at].id));
+    graded.suites = graded.versions[at].suites.clone().unwrap_or_default();
+    graded.notes = vec![note];
+    graded.refused = None;
+    graded.doubts.clear();
+
+    graded.origin.late = percent > 0.0;
     graded.deductions.clear();
-    graded.awards.clear();
-    let difference = total([points, -graded.earned()]);
-    let why = format!("the earlier work counts{}", if is_late { ", with its own late penalty" } else { "" });
-    if difference > 0.0 {
-        graded.awards.push(Adjustment { points: difference, why });
-    } else {
-        graded.deduct(-difference, &why);
-    }
+    graded.deduct_percent(percent, "the earlier work was late too");
 }

@@ -4,8 +4,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use portable::titles::title;
 use serde::Deserialize;
 
+use crate::console::count;
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, cause};
 use crate::results::Record;
@@ -23,8 +25,6 @@ pub(crate) struct Cluster<'a> {
     pub(crate) suite: &'a str,
     /// The tests in which some of them fail so, with their suites.
     pub(crate) tests: BTreeSet<(&'a str, &'a str)>,
-    pub(crate) cause: &'a str,
-    pub(crate) detector: Option<&'a str>,
     /// The submissions that fail so.
     pub(crate) members: BTreeSet<&'a str>,
     /// The one with the shortest trace, and its record.
@@ -48,15 +48,7 @@ pub(crate) fn clusters(class: &Class) -> Vec<Cluster<'_>> {
             let (suite, graded, record) = members
                 .into_iter()
                 .min_by_key(|(_, graded, record)| (length(record), &record.test, &graded.name))?;
-            Some(Cluster {
-                id: id_of(&key),
-                suite,
-                tests,
-                cause: if rule(record).is_some() { "broke a rule" } else { record.word() },
-                detector: rule(record).or(record.detector.as_deref()),
-                members: names,
-                exemplar: (graded, record),
-            })
+            Some(Cluster { id: id_of(&key), suite, tests, members: names, exemplar: (graded, record) })
         })
         .collect();
     // The order among equals is that of the keys.
@@ -65,14 +57,28 @@ pub(crate) fn clusters(class: &Class) -> Vec<Cluster<'_>> {
 }
 
 impl Cluster<'_> {
-    /// Names the tests in a few words.
-    pub(crate) fn tests_in_words(&self) -> String {
-        let first = self.exemplar.1.test.as_str();
-        match self.tests.len() {
-            1 => format!("{} {first}", self.suite),
-            2 => format!("{} {first} and another test", self.suite),
-            more => format!("{} {first} and {} other tests", self.suite, more - 1),
-        }
+    /// Says how many submissions fail, where and how. Properties are named after what should hold, so the name alone would read like a pass.
+    pub(crate) fn heading(&self) -> String {
+        let record = self.exemplar.1;
+        let cause = record.word();
+        let what = match (rule(record), record.detector.as_deref().map(title)) {
+            (Some(rule), _) => format!("broke the rule `{}`", title(rule)),
+            (None, None) => cause.to_owned(),
+            (None, Some(name)) => match cause {
+                "violated" => format!("violated `{name}`"),
+                "time-up" | "goal-not-found" | "goal-lost" | "livelock" => {
+                    format!("never reached `{name}` ({cause})")
+                }
+                _ => format!("failed at `{name}` ({cause})"),
+            },
+        };
+
+        let others = match self.tests.len() - 1 {
+            0 => String::new(),
+            others => format!(" and {}", count(others, "other test")),
+        };
+        let who = count(self.members.len(), "submission");
+        format!("{who} failed {} {}{others}: {what}", self.suite, record.test).replace(char::is_control, " ")
     }
 }
 
@@ -248,21 +254,40 @@ mod tests {
             .iter()
             .map(|c| {
                 format!(
-                    "{}, {} {}: {} (see {})",
-                    c.tests_in_words(),
-                    c.cause,
-                    c.detector.unwrap_or("-"),
+                    "{}: {} (see {})",
+                    c.heading(),
                     c.members.iter().copied().collect::<Vec<_>>().join(", "),
                     c.exemplar.0.name
                 )
             })
             .collect();
         insta::assert_snapshot!(found.join("\n"), @"
-        part2 t07, violated election-safety: ada, bob, joe (see bob)
-        part2 t07 and another test, does-not-compile -: kim (see kim)
-        part2 t07, panicked -: eve (see eve)
-        part2 t09 and 2 other tests, timed-out -: zoe (see zoe)
+        3 submissions failed part2 t07: violated `election-safety`: ada, bob, joe (see bob)
+        1 submission failed part2 t07 and 1 other test: does-not-compile: kim (see kim)
+        1 submission failed part2 t07: panicked: eve (see eve)
+        1 submission failed part2 t09 and 2 other tests: timed-out: zoe (see zoe)
         ");
+    }
+
+    #[test]
+    fn a_missed_goal_does_not_read_like_a_success() {
+        let record = Record {
+            test: "t03".to_owned(),
+            verdict: format::Judgement::Fail,
+            cause: Some("time-up".to_owned()),
+            detector: Some("all clients are done".to_owned()),
+            ..Record::default()
+        };
+        let suite = SuiteGrade { suite: "echo".to_owned(), problem: None, tests: vec![record] };
+        let class = Class {
+            grading: Grading::example([]),
+            graded: vec![Graded::example("a", vec![suite])],
+            earlier: None,
+        };
+        assert_eq!(
+            clusters(&class)[0].heading(),
+            "1 submission failed echo t03: never reached `all clients are done` (time-up)"
+        );
     }
 
     #[test]

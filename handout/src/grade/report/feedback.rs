@@ -12,7 +12,7 @@ use crate::archive;
 use crate::grade::intake::origin::Origin;
 use crate::grade::report::recipients::Recipients;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Graded, Grading, Visibility, cents, total};
+use crate::grade::store::grades::{Graded, Grading, Visibility};
 use crate::tree::{File, Tree};
 
 /// The zip's name, in the folder of results.
@@ -24,11 +24,12 @@ const TEXT: &str = "feedback.txt";
 /// Writes the text of each submission, and the zip if the class came from a platform that takes one.
 pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Result<()> {
     let (mut all, mut by_group) = (Tree::default(), Tree::default());
-    let folder = |graded: &Graded| out.join("submissions").join(&graded.name);
+    let folders = out.join("submissions");
     for (at, own) in class.graded.iter().enumerate() {
-        let counted = recipients.superseded.get(&at).map_or(own, |later| &class.graded[*later]);
-        let files = files(own, counted, &class.grading, recipients.scale, &folder(counted));
-        files.write_file(&folder(own), TEXT)?;
+        let heading = &recipients.headings[at];
+        let counted = &class.graded[heading.counted];
+        let files = files(own, counted, &class.grading, &heading.text, &folders.join(counted.folder()));
+        files.write_file(&folders.join(&own.name), TEXT)?;
         let members = recipients.groups.get(&at);
         for (name, number) in members.into_iter().flatten() {
             all.0.extend(for_moodle(&own.origin, name, *number, &files).0);
@@ -47,23 +48,8 @@ pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Resul
 }
 
 /// Returns the text for the authors of `own` about the submission that counts, and the traces of the tests in it.
-fn files(own: &Graded, graded: &Graded, grading: &Grading, scale: Option<f64>, folder: &Path) -> Tree {
-    let (earned, points) = (graded.earned(), total([grading.points_in(false), grading.points_in(true)]));
-    let [shown, most] = [earned, points].map(|points| scale.map_or(points, |scale| cents(points * scale)));
-    let mut text = format!("{}: {shown} of {most} points\n", own.name);
-    if own.name != graded.name {
-        let _never_fails = writeln!(
-            text,
-            "Your team's latest upload counts, and this feedback is about it: {}",
-            graded.name
-        );
-    }
-    if scale.is_some() {
-        let _never_fails = writeln!(
-            text,
-            "The points below are on the scale of the tests, where that is {earned} of {points}."
-        );
-    }
+fn files(own: &Graded, graded: &Graded, grading: &Grading, heading: &str, folder: &Path) -> Tree {
+    let mut text = heading.to_owned();
     let is_bare = own.origin.attachment.is_some() && canvas_ending(&own.origin) == "txt";
     if grading.hides() {
         let (earned, points) = (graded.earned_in(grading, true), grading.points_in(true));
@@ -152,6 +138,7 @@ fn zip(files: &Tree) -> Result<Vec<u8>> {
 mod tests {
     use super::*;
     use crate::grade::intake::origin::Person;
+    use crate::grade::review::students;
     use crate::grade::store::class::tests::class;
 
     #[test]
@@ -176,7 +163,8 @@ mod tests {
                 fs::write(folder.join(trace), "{}").unwrap();
             }
         }
-        write(&class, &Recipients::default(), dir.path()).unwrap();
+        let decided = students::decide(&mut class, &Default::default(), None, &mut Default::default(), true);
+        write(&class, &decided.unwrap().recipients, dir.path()).unwrap();
         let text = |name| fs::read_to_string(dir.path().join("submissions").join(name).join(TEXT)).unwrap();
         assert!(!text("team_1_12").contains("Replay"), "a bare text comes without traces");
         let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(ZIP)).unwrap()).unwrap();

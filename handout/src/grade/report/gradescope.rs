@@ -45,7 +45,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
         }
     }
     let mut output = graded.remarks();
-    output.push(format!("Graded with handout {} ({}).", grading.version, short(&grading.hash)));
+    output.push(format!("Graded with handout {} ({:.12}).", grading.version, grading.hash));
     if any_hidden && points > 0.0 {
         // Gradescope itself shows no total where a test is hidden.
         output.push(format!("The tests that you see: {earned} of {points} points."));
@@ -94,10 +94,6 @@ fn test(
     let mut test = gradescope::test(&name, record, &output);
     test["visibility"] = json!(visibility);
     test
-}
-
-fn short(hash: &str) -> &str {
-    hash.get(..12).unwrap_or(hash)
 }
 
 /// Returns the message about a whole suite.

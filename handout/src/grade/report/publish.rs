@@ -1,4 +1,4 @@
-//! Writes all reports of a folder of results. They are a function of its log, its earlier grading, its marks, its roster and their ties.
+//! Ends every command: computes the grades from the log, the marks and the roster, writes all reports, and prints the grades that changed.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -9,8 +9,9 @@ use anyhow::Result;
 use crate::console::{count, listed, note, say};
 use crate::grade::marks::names::Target;
 use crate::grade::marks::{self, Applied, Fault, Marks};
-use crate::grade::report;
-use crate::grade::review::questions::Question;
+use crate::grade::report::{self, changes};
+use crate::grade::review::paste;
+use crate::grade::review::questions::{self, Question};
 use crate::grade::review::student::Student;
 use crate::grade::review::students::{self, Decided};
 use crate::grade::review::ties::Ties;
@@ -30,6 +31,8 @@ pub(crate) struct Published<'a> {
     /// The things that need a person.
     pub(crate) attention: Vec<Question>,
     pub(crate) warnings: Vec<String>,
+    /// A line for each grade that this run has changed.
+    pub(crate) changes: Vec<String>,
     /// Whether no report was written, because of an error in the marks.
     pub(crate) is_withheld: bool,
 }
@@ -51,9 +54,7 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         let question = Question::unless_settled(text, &decisions);
         attention.extend(question.map(|question| question.about_rows(&rows.collect(), &mut students)));
     }
-    let others =
-        forgotten_options(&class).into_iter().chain(roster.into_iter().flat_map(Roster::lost_columns));
-    attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
+    attention.extend(other_tests(&class).and_then(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
 
     let warnings = warnings(&class, roster, &decisions, &marks);
@@ -63,23 +64,20 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         Some(Fault::Unfit) => out.join(GRADEBOOK).exists(),
         None => false,
     };
-    if is_withheld {
-        // `mark` finishes this run, and needs its roster for that.
-        roster.map(|roster| roster.keep(out, None)).transpose()?;
-        return Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld });
-    }
+    let changes = changes::find(&class, &students, roster, out);
 
-    if is_whole {
-        ties.asked = Some(asked);
-        ties.write(out)?;
-        attention.extend(waiting);
+    if !is_withheld {
+        if is_whole {
+            ties.asked = Some(asked);
+            ties.write(out)?;
+            attention.extend(waiting);
+        }
+        report::write(&class, &students, &recipients, &attention, out)?;
+        gradebook.as_ref().map(|book| report::save(&out.join(GRADEBOOK), &book.csv)).transpose()?;
     }
-    roster.map(|roster| roster.keep(out, gradebook.as_ref())).transpose()?;
-    if let Some(book) = &gradebook {
-        report::save(&out.join(GRADEBOOK), &book.csv)?;
-    }
-    report::write(&class, &students, &recipients, &attention, out)?;
-    Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld })
+    // `mark` finishes a withheld run, and needs its roster for that.
+    roster.map(|roster| roster.keep(out, gradebook.as_ref().filter(|_| !is_withheld))).transpose()?;
+    Ok(Published { out, class, marks, students, gradebook, attention, warnings, changes, is_withheld })
 }
 
 /// Returns the warnings that `reasons` does not settle, each after the name of its submission or student.
@@ -101,33 +99,22 @@ fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
     let interrupted = found
         .difference(&graded)
         .map(|name| Question::new(format!("{name}: has no result here; grade it with --resume")));
-    // A regrade may cover only some students.
+
+    // Older folders, and results without their log, carried nobody over.
     let earlier = class.earlier.iter().flat_map(|earlier| earlier.names());
     let lacking = earlier.filter(|name| !graded.contains(name) && !found.contains(name));
-    let lacking = lacking.map(|name| {
-        format!("only the earlier grading has {name}; grade it with --resume, unless it was withdrawn")
-    });
-    interrupted.chain(lacking.filter_map(|text| Question::unless_settled(text, marks))).collect()
+    let lacking = lacking.map(|name| questions::only_earlier(&name)).filter(|text| !marks.settles(text));
+    let answer = |text: &str| paste::alternative(&paste::zero("reasons", &[text]));
+    interrupted.chain(lacking.map(|text| Question { answer: answer(&text), ..Question::new(text) })).collect()
 }
 
-/// Returns a doubt for each option that a regrade seems to have lost.
-fn forgotten_options(class: &Class) -> Vec<String> {
-    let Some(earlier) = &class.earlier else { return Vec::new() };
-    let (old, new) = (&earlier.grading, &class.grading);
-    let [had_seed, has_seed] =
-        [old, new].map(|grading| grading.conditions.as_ref().is_some_and(|all| all.seed.is_some()));
-    let options = [
-        (
-            old.hides() && !new.hides() || old.hidden.is_some() && new.hidden.is_none(),
-            "hidden tests",
-            "--hidden",
-        ),
-        (had_seed && !has_seed, "a seed", "--seed"),
-        (!old.suites.keys().eq(new.suites.keys()), "other suites", "--suites"),
-    ];
-    let lost = options.into_iter().filter(|(is_lost, ..)| *is_lost);
-    lost.map(|(_, what, option)| format!("the earlier grading had {what}, so `{option}` may be missing"))
-        .collect()
+/// Returns a doubt if some results were carried over from a grading with other tests.
+fn other_tests(class: &Class) -> Option<String> {
+    let tests = class.grading.fingerprint();
+    let others = class.graded.iter().filter(|one| one.carried.as_ref().is_some_and(|own| *own != tests));
+    let names = listed(others.map(|one| &one.name));
+    (!names.is_empty())
+        .then(|| format!("still graded on the earlier tests: {names}; `regrade` runs the new ones"))
 }
 
 /// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results
@@ -160,7 +147,7 @@ impl Published<'_> {
 
     /// Prints the problems of the marks, and the files that were not written because of them.
     pub(crate) fn explain_withholding(&self) {
-        for problem in &self.marks.problems {
+        for problem in self.marks.failures(&self.class.graded) {
             say(format!("FAIL  {problem}"));
         }
 
@@ -175,12 +162,17 @@ impl Published<'_> {
         ));
     }
 
-    /// Prints the things that need a person, and the places of the reports. Returns false if there are some and `strict` is set.
+    /// Prints the changed grades, the flags, and the places of the reports. Returns false if there are flags and `strict` is set.
     pub(crate) fn conclude(&self, strict: bool) -> bool {
+        say(format!("grades changed: {}", self.changes.len()));
+        for change in &self.changes {
+            say(format!("  {}", change.replace('\n', "\\n")));
+        }
+
         for warning in &self.warnings {
             say(format!("warning: {warning}"));
         }
-        say(format!("needs a person: {}", self.attention.len()));
+        say(format!("flagged for review: {}", self.attention.len()));
         for question in &self.attention {
             say(format!("  {}", question.line().replace('\n', "\\n")));
             for line in question.answer.lines() {

@@ -1,22 +1,11 @@
-//! Notices points that are lost because a student has entered or left the roster between two runs.
+//! Notices points that are lost because a student has entered the roster after `[[team]]` left them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use crate::grade::marks::Applied;
-use crate::grade::marks::late::Ruling;
 use crate::grade::marks::names::Target;
 use crate::grade::roster::{Matches, Roster};
 use crate::grade::store::grades::Graded;
-
-/// A student's team at the last run that had all of its members.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Team {
-    members: BTreeSet<String>,
-    submission: String,
-    points: f64,
-}
 
 /// Notes a doubt about each possible author of these submissions who has entered the roster since `[[team]]` left them out. Each comes with
 /// whether it has no members.
@@ -49,35 +38,4 @@ pub(crate) fn notice_returns<'a>(
         }
         authors.insert(graded.name.clone(), known);
     }
-}
-
-/// Notes a doubt about each student who has fewer points since a teammate left, with an upload or an extension. Returns the rows of all
-/// who have lost a teammate, each with the submission that counted then.
-pub(crate) fn notice_departures(
-    class: &[Graded],
-    rulings: &[Ruling],
-    (roster, matches): (&Roster, &Matches),
-    teams: &mut BTreeMap<String, Team>,
-    applied: &mut Applied,
-) -> BTreeMap<usize, String> {
-    let enrolled = BTreeSet::from_iter(matches.entries.keys().map(|row| roster.key(*row)));
-    let mut former = BTreeMap::new();
-    for (row, entry) in &matches.entries {
-        let (key, points) = (roster.key(*row), entry.submission.map_or(0.0, |at| rulings[at].points));
-        if let Some(team) = teams.get(&key).filter(|team| !team.members.is_subset(&enrolled)) {
-            former.insert(*row, team.submission.clone());
-            if points < team.points {
-                let doubt = format!(
-                    "{} gave {} points until a teammate left the roster",
-                    team.submission, team.points
-                );
-                applied.doubts.entry(matches.target(*row)).or_default().insert(doubt);
-            }
-        } else if let Some(at) = entry.submission {
-            let members = matches.members(at).map(|(row, _)| roster.key(*row)).collect();
-            teams.insert(key, Team { members, submission: class[at].name.clone(), points });
-        }
-    }
-    teams.retain(|_, team| team.members.len() > 1);
-    former
 }

@@ -3,6 +3,7 @@
 use format::Technique;
 
 use crate::console::listed;
+use crate::grade::review::reason::Reason;
 use crate::results::Record;
 
 /// The messages of a program that failed because the machine was busy.
@@ -30,13 +31,13 @@ const CAUSES: [&str; 10] = [
 ];
 
 /// Returns a reason to look at a submission, if such failures cost it points.
-pub(crate) fn concern<'a>(tests: impl Iterator<Item = (&'a str, &'a Record)>) -> Option<String> {
+pub(crate) fn concern<'a>(tests: impl Iterator<Item = (&'a str, &'a Record)>) -> Option<Reason> {
     let suspects = tests.filter(|(_, record)| record.waived.is_none()).filter_map(|(suite, record)| {
         let cause = record.cause.as_deref().filter(|cause| is_suspect(record, cause))?;
         Some(format!("{suite} {} ({cause})", record.test))
     });
     let suspects = listed(suspects);
-    (!suspects.is_empty()).then(|| format!("the machine may have caused a failure: {suspects}"))
+    (!suspects.is_empty()).then_some(Reason::Machine { tests: suspects })
 }
 
 pub(crate) fn is_suspect(record: &Record, cause: &str) -> bool {

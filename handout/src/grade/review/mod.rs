@@ -4,6 +4,7 @@ pub(super) mod enrollment;
 pub(super) mod machine;
 pub(super) mod paste;
 pub(super) mod questions;
+pub(super) mod reason;
 pub(super) mod student;
 pub(super) mod students;
 pub(super) mod ties;

@@ -1,4 +1,5 @@
-//! Writes the tables for `marks.toml` that answer a question. Names are always quoted, also in comments.
+//! Writes the tables for `marks.toml` that answer a flag. Each begins with a comment that states its effect on the points.
+//! Names are always quoted, also in comments.
 
 use std::fmt::Write;
 
@@ -22,24 +23,49 @@ pub(crate) fn list(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     format!("[{}]", Vec::from_iter(texts.into_iter().map(|text| quoted(text.as_ref()))).join(", "))
 }
 
-pub(crate) fn review(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    format!("[[reviewed]]\nsubmissions = {}\n", list(names))
+/// `key` is `submissions` or `reasons`, here and in [`zero`].
+pub(crate) fn review(key: &str, values: &[&str]) -> String {
+    format!("# Clears the flag, and changes no points.\n[[reviewed]]\n{key} = {}\n", list(values))
 }
 
-pub(crate) fn settle(reasons: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    format!("[[reviewed]]\nreasons = {}\n", list(reasons))
+pub(crate) fn zero(key: &str, values: &[&str]) -> String {
+    let effect =
+        "Gives 0 points (plus any award) while there is no submission. A grade typed on the platform stays.";
+    format!("# {effect}\n[[zero_if_absent]]\n{key} = {}\n", list(values))
 }
 
-pub(crate) fn team(submission: &str, members: &[String]) -> String {
-    format!("[[team]]\nsubmission = {}\nmembers = {}\n", quoted(submission), list(members))
+pub(crate) fn overwrite(student: &str, grade: &str, computed: f64) -> String {
+    let [student, grade] = [student, grade].map(quoted);
+    let effect = format!("Replaces the grade {grade} with the computed points, now {computed}.");
+    format!("# {effect}\n[[overwrite]]\nstudent = {student}\nplatform_grade = {grade}\n")
+}
+
+pub(crate) fn total(submission: &str, points: &str) -> String {
+    let effect = format!("Sets the total to {points} test points, whatever the tests and other marks give.");
+    let names = list([submission]);
+    format!("# {effect}\n[[total]]\nsubmissions = {names}\npoints = {points}\nwhy = \"earlier work\"\n")
+}
+
+pub(crate) fn replace(submission: &str, with: &str) -> String {
+    let [old, new] = [submission, with].map(quoted);
+    let effect =
+        format!("Gives the points of {new} instead of those of {old}. The time of submission stays.");
+    format!("# {effect}\n[[replace]]\nsubmission = {old}\nwith = {new}\n")
+}
+
+pub(crate) fn team(submission: &str, points: f64, members: &[String]) -> String {
+    let to = if members.is_empty() { "nobody" } else { "the members, before penalties" };
+    let effect = format!("Gives the {points} test points of this submission to {to}.");
+    format!("# {effect}\n[[team]]\nsubmission = {}\nmembers = {}\n", quoted(submission), list(members))
 }
 
 /// Returns a table whose time is refused until it is filled in.
 pub(crate) fn submitted(submission: &str) -> String {
-    format!("[[submitted]]\nsubmission = {}\nat = \"YYYY-MM-DD HH:MM\"\n", quoted(submission))
+    let effect = "Fill in the time. The late penalty then takes off the points for that time.";
+    format!("# {effect}\n[[submitted]]\nsubmission = {}\nat = \"YYYY-MM-DD HH:MM\"\n", quoted(submission))
 }
 
-/// Returns a table as a comment, below the condition for using it.
-pub(crate) fn alternative(condition: &str, table: &str) -> String {
-    [condition].into_iter().chain(table.lines()).flat_map(|line| ["# ", line, "\n"]).collect()
+/// Returns a table that has no effect until it is uncommented.
+pub(crate) fn alternative(table: &str) -> String {
+    table.replacen("# ", "# If uncommented: ", 1).trim_end().replace('\n', "\n# ") + "\n"
 }

@@ -1,18 +1,18 @@
-//! The list of things that need a person, each with its students and the lines for `marks.toml` that answer it.
+//! The list of flags for review, each with its students and the lines for `marks.toml` that answer it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::console::listed;
-use crate::grade::marks::late::Ruling;
-use crate::grade::marks::names::{Names, Target};
+use crate::grade::marks::names::{self, Names, Target};
 use crate::grade::marks::typed::Typed;
 use crate::grade::marks::{self, Marks};
 use crate::grade::review::paste;
+use crate::grade::review::reason::{self, Reason};
 use crate::grade::review::student::Student;
 use crate::grade::roster::{Matches, Problem, Roster};
-use crate::grade::store::grades::{Graded, LACKING};
+use crate::grade::store::grades::Graded;
 
-/// A thing that needs a person.
+/// A flag for review.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Question {
     /// The submission or the students, in words, unless the text names them.
@@ -31,14 +31,15 @@ impl Question {
 
     /// Returns a question that `reasons` answers, unless it is answered.
     pub(crate) fn unless_settled(text: String, marks: &Marks) -> Option<Self> {
-        (!marks.settles(&text)).then(|| Self { answer: paste::settle([&text]), ..Self::new(text) })
+        (!marks.settles(&text))
+            .then(|| Self { answer: paste::review("reasons", &[&text]), ..Self::new(text) })
     }
 
     /// Lists the students of some rows with this question.
     pub(crate) fn about_rows(mut self, rows: &BTreeSet<usize>, students: &mut [Student]) -> Self {
         for (at, student) in students.iter_mut().enumerate() {
             if student.row.is_some_and(|row| rows.contains(&row)) {
-                student.doubts.push(self.text.clone());
+                student.doubts.push(Reason::inspect(&self.text));
                 self.students.push(at);
             }
         }
@@ -50,9 +51,9 @@ impl Question {
     }
 }
 
-/// Returns whether a doubt asks for another run of `grade`.
-pub(crate) fn asks_to_resume(doubt: &str) -> bool {
-    doubt.ends_with("with `--resume`")
+/// Returns the question about a submission whose results `--since` could not carry over. Settling it drops the submission.
+pub(crate) fn only_earlier(name: &str) -> String {
+    format!("only the earlier grading has {name}; grade it with --resume, unless it was withdrawn")
 }
 
 /// Makes the questions about a class.
@@ -61,8 +62,6 @@ pub(crate) struct Questions<'a> {
     pub(crate) students: &'a [Student],
     pub(crate) names: &'a Names<'a>,
     pub(crate) marks: &'a Marks,
-    /// The submission that counted for a row until a teammate left the roster.
-    pub(crate) former: BTreeMap<usize, String>,
 }
 
 impl Questions<'_> {
@@ -70,45 +69,67 @@ impl Questions<'_> {
         (0..self.students.len()).filter(|at| fits(&self.students[*at])).collect()
     }
 
-    pub(crate) fn of_submission(&self, at: usize, concerns: &[String]) -> Question {
-        let name = &self.class[at].name;
-        let mut answer = paste::review([name]);
-        if concerns.iter().any(|concern| asks_to_resume(concern)) {
-            answer = paste::alternative("To keep the points without grading again:", &answer);
-        }
-        if concerns.iter().any(|concern| concern == LACKING) {
-            answer += &paste::alternative("Or, if it was withdrawn:", &paste::team(name, &[]));
-        }
-        if concerns.iter().any(|concern| concern.contains("add `[[submitted]]`")) {
-            answer += &paste::alternative("Or, to state the time:", &paste::submitted(name));
-        }
-        let students = self.students(|student| student.submission.as_ref() == Some(name));
-        Question { subject: Some(name.clone()), text: concerns.join("; "), students, answer }
+    fn members(&self, submission: &String) -> Vec<usize> {
+        self.students(|student| student.submission.as_ref() == Some(submission))
     }
 
-    /// Returns a question that some rows share. Only `reasons` answers it unless it `takes_names`.
-    pub(crate) fn of_rows(
-        &self,
-        roster: &Roster,
-        doubt: &str,
-        rows: &[usize],
-        takes_names: bool,
-    ) -> Question {
-        let students = self.students(|student| student.row.is_some_and(|row| rows.contains(&row)));
-        let name = |at: &usize| {
-            let Student { submission, row, .. } = &self.students[*at];
-            let row = (*row)?;
-            let is_exact = |name: &String| self.names.candidates(name).0 == [Target::Absent(row)].into();
-            submission.clone().or_else(|| roster.identifiers(row).find(is_exact))
-        };
-        let names: Option<BTreeSet<String>> = students.iter().map(name).collect();
-        let mut answer = names.filter(|_| takes_names).map_or_else(|| paste::settle([doubt]), paste::review);
-        // A review by name would answer that request too.
-        if students.iter().flat_map(|at| &self.students[*at].doubts).any(|doubt| asks_to_resume(doubt)) {
-            answer = paste::alternative("After grading again:", &answer);
+    /// Offers a review by name. That answers all flags of these students, so it waits for those that need more than a look.
+    fn review(&self, table: String, students: &[usize]) -> String {
+        let reasons = || students.iter().flat_map(|at| &self.students[*at].doubts);
+        if reasons().any(Reason::review_overwrites) {
+            "# First answer the flag about the grade in the roster.\n".to_owned()
+        } else if reasons().any(Reason::needs_grading) {
+            paste::alternative(&table)
+        } else {
+            table
         }
-        let subject = Some(listed(rows.iter().map(|row| roster.student(*row))));
-        Question { subject, text: doubt.to_owned(), students, answer }
+    }
+
+    pub(crate) fn of_submission(&self, at: usize, concerns: &[Reason]) -> Question {
+        let name = &self.class[at].name;
+        let students = self.members(name);
+        let mut answer = self.review_of(name);
+        answer.extend(concerns.iter().map(|concern| concern.remedy(name)));
+        Question { subject: Some(name.clone()), text: reason::joined(concerns), students, answer }
+    }
+
+    fn review_of(&self, submission: &str) -> String {
+        // The review of a superseded submission covers the one that counts.
+        let students = match self.names.candidates(submission).0.first() {
+            Some(Target::Submission(counted)) => self.members(&self.class[*counted].name),
+            _ => Vec::new(),
+        };
+        self.review(paste::review("submissions", &[submission]), &students)
+    }
+
+    /// Returns a question that some students share.
+    pub(crate) fn of_students(&self, roster: &Roster, reason: &Reason, students: Vec<usize>) -> Question {
+        let answers = BTreeSet::from_iter(students.iter().map(|at| self.answer(roster, reason, *at)));
+        let subject = Some(listed(students.iter().map(|at| &self.students[*at].name)));
+        Question { subject, text: reason.to_string(), students, answer: String::from_iter(answers) }
+    }
+
+    fn answer(&self, roster: &Roster, reason: &Reason, at: usize) -> String {
+        let student = &self.students[at];
+        let identifiers = Vec::from_iter(student.row.into_iter().flat_map(|row| roster.identifiers(row)));
+        let overwrite =
+            |grade| paste::overwrite(identifiers.first().unwrap_or(&student.name), grade, student.computed);
+        let is_exact =
+            |name: &&String| self.names.candidates(name).0.into_iter().eq(student.row.map(Target::Absent));
+
+        match (reason, &student.submission) {
+            (Reason::Skipped(why), _) => paste::review("reasons", &[why]),
+            (Reason::OlderGrade { grade, .. } | Reason::GradeWithoutWork { grade }, _) => overwrite(grade),
+            (Reason::UndoneGrade { grade }, _) => paste::alternative(&overwrite(grade)),
+            (Reason::EditedGrade { grade, .. }, Some(name)) => {
+                self.review_of(name) + &paste::alternative(&overwrite(grade))
+            }
+            (_, Some(name)) => self.review_of(name),
+            (_, None) => match identifiers.iter().find(is_exact) {
+                Some(name) => self.review(paste::zero("submissions", &[name]), &[at]),
+                None => paste::zero("reasons", &[&reason.to_string()]),
+            },
+        }
     }
 
     /// Returns the questions about missing and ambiguous matches. `teams` has the tables that exist already.
@@ -125,12 +146,12 @@ impl Questions<'_> {
             let answer = if submissions.iter().any(|at| teams.contains_key(at)) {
                 "# Correct the table `[[team]]` that marks.toml has for this submission.\n".to_owned()
             } else if submissions.iter().any(|at| proposed.contains(at)) {
-                "# The table `[[team]]` above is for this submission too.\n".to_owned()
+                "# The table above is for this submission too.\n".to_owned()
             } else {
                 proposed.extend(submissions);
                 self.team(roster, matches, problem)
             };
-            let mut students = self.students(|student| student.doubts.contains(text));
+            let mut students = self.students(|student| student.doubts.contains(&Reason::inspect(text)));
             if students.is_empty() {
                 let names = Vec::from_iter(submissions.iter().map(|at| &self.class[*at].name));
                 students = self.students(|student| student.row.is_none() && names.contains(&&student.name));
@@ -141,87 +162,86 @@ impl Questions<'_> {
         let mut explained = BTreeSet::from_iter(teams.keys());
         explained.extend(matches.problems.iter().flat_map(|problem| &problem.submissions));
         explained.extend(matches.entries.values().flat_map(|entry| &entry.candidates));
-        for name in (0..self.class.len()).filter(|at| !explained.contains(at)).map(|at| &self.class[at].name)
-        {
+        for at in (0..self.class.len()).filter(|at| !explained.contains(at)) {
+            let name = &self.class[at].name;
+            let text =
+                "it counts for no student, since `[[team]]` gives its students another submission".to_owned();
+            let answer = self.give(at, &[]);
             questions.push(Question {
                 subject: Some(name.clone()),
-                text: "it counts for no student, since `[[team]]` gives its students another submission"
-                    .to_owned(),
-                students: self.students(|student| student.submission.as_ref() == Some(name)),
-                answer: paste::team(name, &[]),
+                text,
+                students: self.members(name),
+                answer,
             });
         }
         questions
     }
 
+    fn give(&self, at: usize, members: &[String]) -> String {
+        paste::team(&self.class[at].name, self.class[at].tested(), members)
+    }
+
     fn team(&self, roster: &Roster, matches: &Matches, problem: &Problem) -> String {
-        // A file without a time was added by hand, probably to replace an upload.
+        // A file that no platform has named was added by hand, probably to replace an upload.
         let mut submissions = problem.submissions.clone();
-        submissions.sort_by_key(|at| self.class[*at].origin.order() == (None, None));
+        submissions.sort_by_key(|at| self.class[*at].origin.people.is_empty());
         let Some((at, others)) = submissions.split_last() else { return String::new() };
+        let [old, new] = [submissions[0], *at].map(|at| &self.class[at]);
+        if others.len() == 1 && !old.origin.people.is_empty() && new.origin.people.is_empty() {
+            let points =
+                format!("# The added file has {} test points, the upload {}.\n", new.tested(), old.tested());
+            return points + &paste::replace(&old.name, &new.name);
+        }
+
         let name = |row: &usize| roster.identifiers(*row).next().unwrap_or_else(|| roster.student(*row));
         let rows_of = |at: &usize| -> BTreeSet<usize> {
-            matches
-                .entries
-                .iter()
-                .filter(|(_, entry)| entry.candidates.contains(at))
-                .map(|(row, _)| *row)
-                .collect()
+            let entries = matches.entries.iter().filter(|(_, entry)| entry.candidates.contains(at));
+            entries.map(|(row, _)| *row).collect()
         };
         let mut rows = rows_of(at);
         if problem.rows.len() == 1 {
             rows.extend(roster.with_teams(&problem.rows));
         }
-        let is_former = |(_, name): &(&usize, &String)| others.is_empty() && **name == self.class[*at].name;
-        let teammates = Vec::from_iter(self.former.iter().filter(is_former).map(|(row, _)| *row));
-        rows.extend(&teammates);
         let mut members = Vec::from_iter(rows.iter().map(name));
-        let stranded =
-            matches.entries.iter().filter(|(_, entry)| entry.candidates.is_empty() && !entry.team.is_empty());
-        let stranded = Vec::from_iter(stranded.map(|(row, _)| name(row)));
+        let has_teams = matches.entries.values().any(|entry| !entry.team.is_empty());
         let advice = match problem.rows.len() {
             _ if !others.is_empty() => "Give the members to the submission that counts.".to_owned(),
-            0 if !teammates.is_empty() => {
-                "It counted for these students until a teammate left the roster.".to_owned()
+            0 if members.is_empty() && has_teams => {
+                let advice =
+                    "# If its uploader has dropped the course, add the remaining teammates as members.\n";
+                return advice.to_owned() + &paste::alternative(&self.give(*at, &[]));
             }
-            0 if members.is_empty() && !stranded.is_empty() => format!(
-                "If its uploader has dropped the course, add the teammates. These have a team but no submission: {}.",
-                paste::list(stranded)
-            ),
             0 => "Add its students, unless they have dropped the course.".to_owned(),
-            1 => {
-                "Check this guess. If its students have dropped the course, write `members = []`.".to_owned()
-            }
+            1 => "Check this guess. If its students have left, write `members = []`.".to_owned(),
             _ => {
                 members.push("?".to_owned());
-                format!(
-                    "Replace the question mark with its students among {}.",
-                    paste::list(problem.rows.iter().map(name))
-                )
+                let candidates = paste::list(problem.rows.iter().map(name));
+                format!("Replace the question mark with its students among {candidates}.")
             }
         };
         let unused = others.iter().filter(|other| rows_of(other).is_subset(&rows));
-        let unused: String = unused.map(|other| paste::team(&self.class[*other].name, &[])).collect();
-        format!("# {advice}\n{}{unused}", paste::team(&self.class[*at].name, &members))
+        let unused: String = unused.map(|other| self.give(*other, &[])).collect();
+        format!("# {advice}\n{}{unused}", self.give(*at, &members))
     }
 
     /// Returns the question about a mark that could not be applied.
-    pub(crate) fn of_mark(&self, problem: &str, rulings: &[Ruling], matches: Option<&Matches>) -> Question {
-        let is_meant = |doubt: &String| problem.ends_with(doubt);
+    pub(crate) fn of_mark(&self, problem: &str, reason: &Reason) -> Question {
+        let students = self.students(|student| student.doubts.contains(reason));
+        Question { students, ..Question::new(format!("{}: {problem}", marks::FILE)) }
+    }
+
+    /// Returns the question about the submissions that the late policy cannot judge.
+    pub(crate) fn of_times(&self, error: &Reason, all: &[usize]) -> Question {
+        let mut question = self.of_mark(&format!("late: {}: {error}", names::of(self.class, all)), error);
+        let time_helps = self.marks.has_due() || matches!(error, Reason::NoTime | Reason::UnknownDelay);
         let stated = self.marks.with_stated_time(self.names);
-        // A time is of no use until the submission has students.
-        let is_matched = |at: &usize| {
-            matches.is_none_or(|matches| matches.entries.values().any(|entry| entry.candidates.contains(at)))
-        };
-        let needs_time = |at: &usize| {
-            rulings[*at].error.as_ref().is_some_and(is_meant)
-                && is_matched(at)
-                && !stated.contains(&Target::Submission(*at))
-                && (self.marks.has_due() || problem.contains("add `[[submitted]]`"))
-        };
-        let answer =
-            (0..rulings.len()).filter(needs_time).map(|at| paste::submitted(&self.class[at].name)).collect();
-        let students = self.students(|student| student.doubts.iter().any(is_meant));
-        Question { students, answer, ..Question::new(format!("{}: {problem}", marks::FILE)) }
+
+        for at in all.iter().filter(|at| time_helps && !stated.contains(&Target::Submission(**at))) {
+            // A time is of no use until the submission has students.
+            if self.names.is_counted(*at) {
+                question.answer += &paste::submitted(&self.class[*at].name);
+            }
+        }
+        question
     }
 }

@@ -1,5 +1,7 @@
 //! A student's line in the reports: the points and their grounds.
 
+use crate::grade::review::reason::{self, Reason};
+
 /// A row of the roster, or a submission that belongs to none.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Student {
@@ -8,13 +10,17 @@ pub(crate) struct Student {
     pub(crate) submission: Option<String>,
     /// The points, unless the gradebook stays unchanged.
     pub(crate) points: Option<f64>,
+    /// The points that the uploads, the tests and the marks give, on the gradebook's scale.
+    pub(crate) computed: f64,
+    /// The cell of the gradebook, or without a roster the points. Every report shows this.
+    pub(crate) grade: Option<String>,
     /// The sources of the four facts, in words.
     pub(crate) identity: String,
     pub(crate) team: String,
     pub(crate) time: String,
     pub(crate) deadline: String,
     /// The reasons why a person has to look.
-    pub(crate) doubts: Vec<String>,
+    pub(crate) doubts: Vec<Reason>,
     /// Whether there is no submission, and no doubt about that.
     pub(crate) is_absent: bool,
 }
@@ -26,6 +32,15 @@ impl Student {
     pub(crate) fn cells(&self) -> [String; 8] {
         let Self { name, submission, points, identity, team, time, deadline, doubts, .. } = self.clone();
         let points = points.map(|points| points.to_string()).unwrap_or_default();
-        [name, submission.unwrap_or_default(), points, identity, team, time, deadline, doubts.join("; ")]
+        [
+            name,
+            submission.unwrap_or_default(),
+            points,
+            identity,
+            team,
+            time,
+            deadline,
+            reason::joined(&doubts),
+        ]
     }
 }

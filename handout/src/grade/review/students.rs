@@ -8,16 +8,14 @@ use crate::grade::marks::late::{Clues, Ruling};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::{Applied, Marks, misfits};
 use crate::grade::report::recipients::Recipients;
-use crate::grade::review::enrollment::{notice_departures, notice_returns};
-use crate::grade::review::questions::{Question, Questions, asks_to_resume};
+use crate::grade::review::enrollment::notice_returns;
+use crate::grade::review::questions::{Question, Questions};
+use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::review::student::Student;
 use crate::grade::review::ties::{Asked, Stale, Ties, Uploads};
 use crate::grade::roster::{Entry, Gradebook, Matches, Roster};
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Graded, Version, cents, total};
-
-/// The beginning of the doubts about a cell of the gradebook.
-const IN_ROSTER: &str = "the grade in the roster";
+use crate::grade::store::grades::{Graded, cents, total};
 
 /// See the module.
 #[derive(Debug)]
@@ -41,32 +39,20 @@ pub(crate) fn decide(
     is_complete: bool,
 ) -> Result<Decided> {
     let mut applied = Applied::default();
+    marks.replace(&mut class.graded, &mut applied);
     let teams = marks.teams(&class.graded, &mut applied);
     let matches = roster.map(|roster| roster.matches(&mut class.graded, &teams));
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
-    let Stale { reviews, doubts, first_times } =
+
+    let Stale { reviews, doubts } =
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
-    for (at, time) in first_times {
-        let graded = &mut class.graded[at];
-        let (at, suites) = (Some(time), Some(graded.suites.clone()));
-        graded.versions.push(Version {
-            id: graded.hash.clone(),
-            at,
-            suites,
-            is_replaced: true,
-            ..Version::default()
-        });
-    }
     if let Some(matched) = matched {
-        notice_returns(
-            teams.iter().map(|(at, members)| (&class.graded[*at], members.is_empty())),
-            matched,
-            &mut ties.authors,
-            &mut applied,
-        );
+        let named = teams.iter().map(|(at, members)| (&class.graded[*at], members.is_empty()));
+        notice_returns(named, matched, &mut ties.authors, &mut applied);
     }
+
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
@@ -74,56 +60,48 @@ pub(crate) fn decide(
     if let Some(matched) = matched {
         misfits::check_members(matched, &mut applied);
     }
-    for target in ties.outdated_awards(marks, &names, &class.graded, &rulings) {
-        let doubt = "its `[[award]]` may make up for earlier work, but that difference has changed";
-        applied.doubts.entry(target).or_default().insert(doubt.to_owned());
-    }
-    let departures = matched
-        .map(|matched| notice_departures(&class.graded, &rulings, matched, &mut ties.teams, &mut applied));
-    let former = departures.unwrap_or_default();
 
-    let lapsed = reviews.iter().flat_map(|name| names.candidates(name).0).collect();
-    let mut review =
-        Review { class, marks, applied: &applied, rulings: &rulings, lapsed, answered: BTreeMap::new() };
+    let mut review = Review { class, marks, applied: &applied, rulings: &rulings, answered: BTreeMap::new() };
     let asked = review.tie(matched, ties);
     let (mut students, mut gradebook) = (Vec::new(), None);
     let mut shown = BTreeSet::<usize>::new();
-    // The key also tells whether a review by name answers the doubt.
-    let mut by_doubt = BTreeMap::<(String, bool), Vec<usize>>::new();
+    let mut by_doubt = BTreeMap::<Reason, Vec<usize>>::new();
     if let Some((roster, matches)) = matched {
-        let mut points = BTreeMap::new();
         for (row, entry) in &matches.entries {
             let doubts = review.open(matches.target(*row), review.doubts(roster, *row, entry));
             for doubt in &doubts {
-                by_doubt.entry((doubt.clone(), true)).or_default().push(*row);
+                by_doubt.entry(doubt.clone()).or_default().push(students.len());
             }
-            let student = review.student(roster, *row, entry, doubts, is_complete);
-            points.extend(student.points.map(|points| (*row, points)));
+            students.push(review.student(roster, *row, entry, doubts, is_complete));
             shown.extend(&entry.candidates);
-            students.push(student);
         }
+
+        let points = students.iter().filter_map(|student| student.row.zip(student.points)).collect();
         let book = roster.fill(&points, class.points())?;
-        for (row, student) in matches.entries.keys().zip(&mut students) {
+        for (at, row) in matches.entries.keys().enumerate() {
+            students[at].grade = book.grades.get(row).cloned();
             if let Some(why) = book.skipped.get(row).filter(|why| !marks.settles(why)) {
-                by_doubt.entry(((*why).to_owned(), false)).or_default().push(*row);
-                student.doubts.push((*why).to_owned());
+                by_doubt.entry(Reason::Skipped(why)).or_default().push(at);
+                students[at].doubts.push(Reason::Skipped(why));
             }
         }
         gradebook = Some(book);
     }
+
     for at in (0..class.graded.len()).filter(|at| !shown.contains(at)) {
         let mut student = review.submission(at);
         if applied.disowned.contains(&at) {
             (student.points, student.team) = (None, "no members, by `[[team]]`".to_owned());
+        } else if roster.is_some() {
+            student.doubts.push(Reason::inspect("matches no row of the roster"));
         } else {
-            student.doubts.extend(roster.map(|_| "matches no row of the roster".to_owned()));
+            student.grade = student.points.map(|points| points.to_string());
         }
         students.push(student);
     }
-    let recipients =
-        matched.map(|(roster, matches)| Recipients::of(class, roster, matches)).unwrap_or_default();
+    let recipients = Recipients::of(class, &students, matched);
 
-    let questions = Questions { class: &class.graded, students: &students, names: &names, marks, former };
+    let questions = Questions { class: &class.graded, students: &students, names: &names, marks };
     let mut attention = Vec::new();
     for at in 0..class.graded.len() {
         let concerns = review.open(Target::Submission(at), review.concerns(at));
@@ -131,8 +109,8 @@ pub(crate) fn decide(
     }
     if let Some((roster, matches)) = matched {
         attention.extend(questions.of_matches(roster, matches, &teams));
-        for ((doubt, takes_names), rows) in &by_doubt {
-            attention.push(questions.of_rows(roster, doubt, rows, *takes_names));
+        for (doubt, flagged) in by_doubt {
+            attention.push(questions.of_students(roster, &doubt, flagged));
         }
     }
     let of_files = gradebook.iter().flat_map(|book| book.problems.clone());
@@ -140,18 +118,10 @@ pub(crate) fn decide(
     attention.extend(of_files.filter(|problem| !marks.settles(problem)).map(Question::new));
     // The marks fit once all shards are merged.
     if class.grading.shard.is_none() {
-        attention.extend(
-            applied.problems.iter().map(|problem| questions.of_mark(problem, &rulings, matches.as_ref())),
-        );
+        attention.extend(applied.problems.iter().map(|text| questions.of_mark(text, &Reason::inspect(text))));
+        attention.extend(applied.unjudged.iter().map(|(error, all)| questions.of_times(error, all)));
     }
     Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
-}
-
-fn undone_grade(roster: &Roster, row: usize) -> Option<String> {
-    let grade = roster.undone_grade(row)?;
-    Some(format!(
-        "{IN_ROSTER} may be outdated, since a person had given {grade}; export again, or give that up with a review"
-    ))
 }
 
 /// Everything that is known about a marked class.
@@ -160,8 +130,6 @@ struct Review<'a> {
     marks: &'a Marks,
     applied: &'a Applied,
     rulings: &'a [Ruling],
-    /// Those whose review was about another upload.
-    lapsed: BTreeSet<Target>,
     /// The doubts that reviews have answered.
     answered: BTreeMap<Target, BTreeSet<String>>,
 }
@@ -175,24 +143,25 @@ impl Review<'_> {
                 format!("row: {}", matched.map(|(roster, _)| roster.key(row)).unwrap_or_default())
             }
         };
-        let mut asked = Asked::new();
-        for at in 0..self.class.graded.len() {
-            asked.insert(subject(&Target::Submission(at)), BTreeSet::from_iter(self.concerns(at)));
-        }
+        let submissions = 0..self.class.graded.len();
+        let mut all = Vec::from_iter(submissions.map(|at| (Target::Submission(at), self.concerns(at))));
         if let Some((roster, matches)) = matched {
-            for (row, entry) in &matches.entries {
-                asked
-                    .entry(subject(&matches.target(*row)))
-                    .or_default()
-                    .extend(self.doubts(roster, *row, entry));
+            let rows = matches.entries.iter();
+            all.extend(rows.map(|(row, entry)| (matches.target(*row), self.doubts(roster, *row, entry))));
+        }
+
+        let mut asked = Asked::new();
+        let mut presumed = Asked::new();
+        for (target, reasons) in all {
+            for reason in reasons {
+                asked.entry(subject(&target)).or_default().insert(reason.to_string());
+                // The others arise between two runs, so a review of unknown age is not about them.
+                if !reason.needs_grading() && reason.kept_grade().is_none() {
+                    presumed.entry(subject(&target)).or_default().insert(reason.to_string());
+                }
             }
         }
-        asked.retain(|_, doubts| !doubts.is_empty());
-        // These arise between two runs, so a review of unknown age is not about them.
-        let mut presumed = asked.clone();
-        for doubts in presumed.values_mut() {
-            doubts.retain(|doubt| !asks_to_resume(doubt) && !doubt.starts_with(IN_ROSTER));
-        }
+
         for (name, targets) in &self.applied.reviewed {
             let subjects = Vec::from_iter(targets.iter().map(subject));
             let mut none = BTreeSet::new();
@@ -201,7 +170,7 @@ impl Review<'_> {
             let is_asked = |doubt: &String| {
                 subjects.iter().filter_map(|it| asked.get(it)).any(|all| all.contains(doubt))
             };
-            answers.retain(|doubt| !doubt.starts_with(IN_ROSTER) || is_asked(doubt));
+            answers.retain(|doubt| Stored::parse(doubt) != Stored::Cell || is_asked(doubt));
             for target in targets {
                 self.answered.entry(*target).or_default().extend(answers.iter().cloned());
             }
@@ -210,45 +179,55 @@ impl Review<'_> {
     }
 
     /// Drops the doubts that a person has reviewed.
-    fn open(&self, target: Target, mut doubts: Vec<String>) -> Vec<String> {
+    fn open(&self, target: Target, mut doubts: Vec<Reason>) -> Vec<Reason> {
         let answered = self.answered.get(&target);
-        doubts.retain(|doubt| !answered.is_some_and(|all| all.contains(doubt)) && !self.marks.settles(doubt));
-        if !doubts.is_empty() && answered.is_none() && self.lapsed.contains(&target) {
-            doubts.push(
-                "the upload has changed since its review; name it in another `[[reviewed]]`".to_owned(),
-            );
-        }
+        let is_answered =
+            |text: &str| answered.is_some_and(|all| all.contains(text)) || self.marks.settles(text);
+        doubts.retain(|doubt| !is_answered(&doubt.to_string()));
         doubts
     }
 
-    fn of_marks(&self, target: Target) -> impl Iterator<Item = String> {
-        self.applied.doubts.get(&target).into_iter().flatten().cloned()
+    fn of_marks(&self, target: Target) -> impl Iterator<Item = Reason> {
+        self.applied.doubts.get(&target).into_iter().flatten().map(Reason::inspect)
+    }
+
+    /// Returns the points of a student, before scaling.
+    fn points(&self, row: usize, entry: &Entry) -> f64 {
+        let awards = total(self.applied.awarded.get(&row).copied());
+        entry.submission.map_or(awards, |at| self.class.graded[at].earned())
     }
 
     /// Returns whether the awards of a student without a submission would replace a grade.
     fn would_overwrite(&self, roster: &Roster, row: usize) -> bool {
-        self.applied
-            .awarded
-            .get(&row)
-            .is_some_and(|points| roster.has_other_grade(row, *points, self.class.points()))
-            && roster.own_grade(row).is_none()
+        let is_other = |points: &f64| roster.has_other_grade(row, *points, self.class.points());
+        self.applied.awarded.get(&row).is_some_and(is_other) && roster.own_grade(row).is_none()
     }
 
-    /// Returns a doubt if the points of a submission would replace a grade that a person may have given.
-    fn changed_grade(&self, roster: &Roster, row: usize, at: usize) -> Option<String> {
-        let points = cents(self.class.graded[at].earned() * roster.scale(self.class.points()));
-        let grade = roster.changed_grade(row, points)?;
-        Some(match roster.own_grade(row) {
-            Some(_) => format!(
-                "{IN_ROSTER} is an older gradebook's, so its {grade} stays in case a person restored it; a review gives {points}"
-            ),
-            None => format!(
-                "{IN_ROSTER} was changed on the platform, so its {grade} stays; to give {points}, empty that cell in the export"
-            ),
-        })
+    /// Returns the reasons to keep a grade that a person may have given, unless `[[overwrite]]` names it.
+    fn kept_grades(&self, roster: &Roster, row: usize, entry: &Entry) -> Vec<Reason> {
+        let all = self.class.points();
+        let scaled = cents(self.points(row, entry) * roster.scale(all));
+        let points = scaled.to_string();
+        let cell = match (entry.submission, roster.own_grade(row), roster.changed_grade(row, scaled)) {
+            (Some(_), None, Some(grade)) => Some(Reason::EditedGrade { grade, points }),
+            (Some(_), Some(_), Some(grade)) => Some(Reason::OlderGrade { grade, points }),
+            (None, Some(grade), _) if roster.has_other_grade(row, self.points(row, entry), all) => {
+                Some(Reason::GradeWithoutWork { grade })
+            }
+            _ => None,
+        };
+
+        let undone = roster.undone_grade(row).cloned().map(|grade| Reason::UndoneGrade { grade });
+        let mut reasons = Vec::from_iter(undone.into_iter().chain(cell));
+        for mark in
+            self.marks.overwrite.iter().filter(|mark| roster.rows_named(&mark.student).0.contains(&row))
+        {
+            reasons.retain(|reason| reason.kept_grade() != Some(&mark.platform_grade));
+        }
+        reasons
     }
 
-    fn concerns(&self, at: usize) -> Vec<String> {
+    fn concerns(&self, at: usize) -> Vec<Reason> {
         if self.applied.disowned.contains(&at) {
             return self.of_marks(Target::Submission(at)).collect();
         }
@@ -257,41 +236,29 @@ impl Review<'_> {
     }
 
     /// Returns the doubts about a student that are not those of the submission.
-    fn doubts(&self, roster: &Roster, row: usize, entry: &Entry) -> Vec<String> {
+    fn doubts(&self, roster: &Roster, row: usize, entry: &Entry) -> Vec<Reason> {
         if entry.problem.is_some() || roster.is_excused(row) {
             return Vec::new();
         }
         let mut doubts = entry.doubts.clone();
         doubts.extend(roster.contradiction(row, entry));
-        doubts.extend(undone_grade(roster, row));
-        let Some(at) = entry.submission else {
-            let is_extended =
-                self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some();
-            doubts.extend(is_extended.then(|| "no submission, but an extension".to_owned()));
+
+        if let Some(at) = entry.submission {
+            if let Some(better) = entry.candidates.iter().find(|other| self.would_earn_more(**other, at)) {
+                let [latest, better] = [at, *better].map(|at| &self.class.graded[at].name);
+                doubts.push(format!("the latest submission counts, but earns less: {latest} after {better}"));
+            }
+        } else {
+            if self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some() {
+                doubts.push("no submission, but an extension".to_owned());
+            }
             if self.would_overwrite(roster, row) {
-                doubts.push(
-                    "no submission, but an award and a grade in the roster; the grade stays".to_owned(),
-                );
+                doubts.push("no submission, but an award and a grade in the roster; the grade stays".into());
             }
-            doubts.extend(self.of_marks(Target::Absent(row)));
-            let awards = total(self.applied.awarded.get(&row).copied());
-            if let Some(grade) =
-                roster.own_grade(row).filter(|_| roster.has_other_grade(row, awards, self.class.points()))
-            {
-                doubts.push(format!("{IN_ROSTER} is an earlier run's {grade}, but there is no submission; a review replaces it"));
-            }
-            return doubts;
-        };
-        let graded = &self.class.graded;
-        let better = entry.candidates.iter().find(|other| self.would_earn_more(**other, at));
-        doubts.extend(better.map(|other| {
-            format!(
-                "the latest submission counts, but earns less: {} after {}",
-                graded[at].name, graded[*other].name
-            )
-        }));
-        doubts.extend(self.changed_grade(roster, row, at));
-        doubts
+        }
+
+        let doubts = doubts.into_iter().map(Reason::Inspect).chain(self.of_marks(Target::Absent(row)));
+        doubts.chain(self.kept_grades(roster, row, entry)).collect()
     }
 
     /// Compares an earlier submission of a team with the one that counts, which alone has got the marks that name the team.
@@ -335,22 +302,20 @@ impl Review<'_> {
         roster: &Roster,
         row: usize,
         entry: &Entry,
-        doubts: Vec<String>,
+        doubts: Vec<Reason>,
         is_complete: bool,
     ) -> Student {
         let mut student = entry.submission.map(|at| self.submission(at)).unwrap_or_default();
         (student.name, student.team) = (roster.student(row), entry.team.clone());
         student.row = Some(row);
-        student.doubts.extend(doubts.into_iter().chain(entry.problem.clone()));
+        student.computed = cents(self.points(row, entry) * roster.scale(self.class.points()));
+        student.doubts.extend(doubts.into_iter().chain(entry.problem.clone().map(Reason::Inspect)));
+
         if let Some(at) = entry.submission {
             student.identity = entry.own.get(&at).map_or("a teammate's upload", String::as_str).to_owned();
-            let stays = |doubt| roster.own_grade(row).is_none() || student.doubts.contains(&doubt);
-            if self.changed_grade(roster, row, at).is_some_and(stays) {
-                student.points = None;
-            }
         } else {
             student.doubts.extend(self.applied.misnamed(Target::Absent(row)));
-            student.doubts.extend((!is_complete).then(|| "the grading is incomplete".to_owned()));
+            student.doubts.extend((!is_complete).then(|| Reason::inspect("the grading is incomplete")));
             student.is_absent = student.doubts.is_empty() && !roster.is_excused(row);
             let awards = self.applied.awarded.get(&row);
             let is_free = roster.is_ungraded(row)
@@ -360,7 +325,9 @@ impl Review<'_> {
                 student.points = Some(total(awards.copied()));
             }
         }
-        if undone_grade(roster, row).is_some_and(|doubt| student.doubts.contains(&doubt)) {
+
+        let stays = |reason: &Reason| !reason.review_overwrites() || student.doubts.contains(reason);
+        if self.kept_grades(roster, row, entry).iter().any(stays) {
             student.points = None;
         }
         if roster.is_excused(row) {

@@ -7,16 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use crate::grade::intake::dates::Written;
 use crate::grade::marks::Marks;
-use crate::grade::marks::late::{Ruling, Time};
+use crate::grade::marks::late::Time;
 use crate::grade::marks::names::{Names, Target};
-use crate::grade::marks::versions::is_shortfall;
-use crate::grade::review::enrollment::Team;
 use crate::grade::roster::{Entry, Matches, Roster};
 use crate::grade::store::grades::Graded;
 use crate::grade::store::stored;
@@ -38,9 +36,6 @@ pub(crate) struct Ties {
     /// For each submission with a `[[team]]`, the rows that it matched by itself when that was written.
     #[serde(default)]
     pub(crate) authors: BTreeMap<String, BTreeSet<String>>,
-    /// By student.
-    #[serde(default)]
-    pub(crate) teams: BTreeMap<String, Team>,
     /// The rows and submissions that each name in the marks meant when it last fitted.
     #[serde(default)]
     pub(crate) meant: BTreeMap<String, BTreeSet<String>>,
@@ -52,7 +47,7 @@ struct Tie {
     count: usize,
     /// The things that it may be about, one a line.
     about: String,
-    /// The questions that a review answers, or that an award may answer.
+    /// The questions that a review answers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answers: Option<BTreeSet<String>>,
 }
@@ -64,8 +59,6 @@ pub(crate) struct Stale {
     pub(crate) reviews: BTreeSet<String>,
     /// The doubts about all other statements, which still apply.
     pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
-    /// The time that the column `submitted` first had for the files of a submission, if it has another now.
-    pub(crate) first_times: BTreeMap<usize, String>,
 }
 
 impl Ties {
@@ -75,17 +68,8 @@ impl Ties {
         if !path.exists() {
             return Ok(Self::default());
         }
-        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
-        ensure!(
-            format::newer_schema(&text, SCHEMA).is_none(),
-            "`{FILE}` has a newer format; use a newer version of this program"
-        );
-        serde_json::from_str(&text).with_context(|| {
-            format!(
-                "`{}` is damaged; without it, all marks count as being about the current uploads",
-                path.display()
-            )
-        })
+        stored::read(&path, SCHEMA)
+            .context("without `ties.json`, all marks count as being about the current uploads")
     }
 
     pub(crate) fn write(self, folder: &Path) -> Result<()> {
@@ -104,27 +88,6 @@ impl Ties {
         let questions =
             || subjects.iter().filter_map(|subject| asked.get(subject)).flatten().cloned().collect();
         Some(self.statements.get_mut(&statement("reviewed", "", name))?.answers.get_or_insert_with(questions))
-    }
-
-    /// Returns the submissions with an award that was written while earlier work earned more, if that difference has changed since.
-    pub(crate) fn outdated_awards(
-        &mut self,
-        marks: &Marks,
-        names: &Names,
-        class: &[Graded],
-        rulings: &[Ruling],
-    ) -> Vec<Target> {
-        let is_outdated = |(table, content, name): (&str, String, &str)| {
-            let tie =
-                self.statements.get_mut(&statement(table, &content, name)).filter(|_| table == "award")?;
-            let at = names.submission(name).ok()?;
-            let asked = self.asked.iter().filter_map(|asked| asked.get(&class[at].name)).flatten();
-            let then = tie
-                .answers
-                .get_or_insert_with(|| asked.filter(|doubt| is_shortfall(doubt)).cloned().collect());
-            then.iter().any(|doubt| !rulings[at].doubts.contains(doubt)).then_some(Target::Submission(at))
-        };
-        marks.statements().into_keys().filter_map(is_outdated).collect()
     }
 
     /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.
@@ -162,7 +125,7 @@ impl Uploads<'_> {
         let counted: BTreeSet<usize> =
             matches.entries.values().filter_map(|entry| entry.submission).collect();
         let others = (0..self.class.len()).filter(|at| !counted.contains(at));
-        Some(Vec::from_iter(others.map(|at| &*self.class[at].hash)).join("\n"))
+        Some(Vec::from_iter(others.map(|at| &**self.class[at].uploaded())).join("\n"))
     }
 
     /// Returns a hash of everything that some students have uploaded, if that is known.
@@ -175,7 +138,7 @@ impl Uploads<'_> {
         }
         let each = all.iter().map(|at: &usize| &self.class[*at]);
         let each = Vec::from_iter(
-            each.map(|one| (&one.hash, &one.refused, &one.origin.uploads, one.origin.order())),
+            each.map(|one| (one.uploaded(), &one.refused, &one.origin.uploads, one.origin.order())),
         );
         (self.is_complete || !all.is_empty())
             .then(|| format::hash(serde_json::json!(each).to_string().as_bytes()))
@@ -242,20 +205,17 @@ impl Update<'_> {
             self.is_stale(time, 1, self.uploads.unmatched().filter(|_| is_about_download));
             return;
         };
-        let (Graded { hash, origin, .. }, target) = (&self.uploads.class[at], Target::Submission(at));
+        let graded = &self.uploads.class[at];
+        let hash = graded.uploaded();
+        let target = Target::Submission(at);
         // Whichever of the two has changed alone stays untied, so that the other can catch up.
         if self.is_stale(time.clone(), 1, Some(hash.clone())) {
-            if is_time_used && !origin.is_dated() {
+            if is_time_used && !graded.origin.is_dated() {
                 self.doubt(target, "the upload has changed, but its time in the roster has not");
             }
         } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
             self.new.remove(&time);
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
-        } else if is_time_used && !origin.is_dated() {
-            let files = format!("files {hash}: {key}");
-            if self.is_stale(files.clone(), 1, roster.submitted(row).map(str::to_owned)) {
-                self.stale.first_times.insert(at, self.new[&files].about.clone());
-            }
         }
     }
 }

@@ -14,6 +14,8 @@ pub(crate) struct History {
     pub(super) heading: String,
     /// The grades that each gradebook had from the grader, the oldest first.
     books: Vec<Cells>,
+    /// All cells of the last gradebook. Older folders lack them.
+    pub(super) shown: Option<Cells>,
     /// The cells of the last export that were found to be replaceable.
     replaceable: Cells,
     /// The last grade that a person gave each student, until its cell is emptied.

@@ -1,6 +1,5 @@
 //! Keeps the roster in a folder of results, and compares a new export with it.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
 use std::path::Path;
@@ -30,9 +29,6 @@ pub(super) struct Kept {
     pub(super) out_of: Option<f64>,
     #[serde(default)]
     pub(super) history: Option<History>,
-    /// The columns of teams and times that only earlier rosters had.
-    #[serde(default)]
-    pub(super) lost: BTreeSet<String>,
 }
 
 impl Kept {
@@ -75,12 +71,7 @@ impl Roster {
         let read = || {
             let mut kept = Kept { schema: SCHEMA, ..Kept::default() };
             if let Some(old) = old {
-                let text = portable::read_text(&old)?;
-                ensure!(
-                    format::newer_schema(&text, SCHEMA).is_none(),
-                    "`{KEPT}` has a newer format; use a newer version of this program"
-                );
-                kept = serde_json::from_str(&text)?;
+                kept = stored::read(&old, SCHEMA)?;
                 if kept.history.is_none() {
                     kept.history = Self::new(kept.clone(), None).ok().and_then(|roster| roster.recover(&old));
                 }
@@ -119,32 +110,13 @@ impl Roster {
                 && has == 0),
             "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
         );
-        let Table { header, roles, .. } = &before.table;
-        let is_used = |table: &Table, role: Role| {
-            role.affects_points() && table.students().any(|row| table.cells(row, role).next().is_some())
-        };
-        let is_lost =
-            |(_, role): &(&String, &Role)| is_used(&before.table, **role) && !is_used(&self.table, **role);
-        self.kept.lost.extend(header.iter().zip(roles).filter(is_lost).map(|(heading, _)| heading.clone()));
-        self.kept.lost.retain(|heading| {
-            let at = self.table.header.iter().position(|other| other == heading);
-            !is_used(&self.table, at.map_or(Role::of(heading), |at| self.table.roles[at]))
-        });
+
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {
             self.kept.out_of = None;
         }
         Ok(self)
-    }
-
-    /// Returns a question for each column that has decided points, and is gone.
-    pub(crate) fn lost_columns(&self) -> impl Iterator<Item = String> {
-        self.kept.lost.iter().map(|heading| {
-            format!(
-                "the roster lacks the column `{heading}` of an earlier one, or its cells; add it again if it still applies"
-            )
-        })
     }
 
     /// Works out the history of an older folder, from the reports beside its roster. Both list the students in the roster's order.

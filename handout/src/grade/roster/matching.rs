@@ -303,7 +303,7 @@ impl Matcher<'_> {
         if !others.iter().all(is_superseded) {
             let names = listed(candidates.iter().map(|at| &class[*at].name));
             let problem = format!(
-                "{}: has several submissions ({names}); choose one with `[[team]]` in marks.toml",
+                "{}: has several submissions ({names}); choose one in marks.toml",
                 table.student(row)
             );
             self.entry(row).problem = Some(problem.clone());

@@ -76,6 +76,8 @@ pub(crate) struct Gradebook {
     pub(crate) problems: Vec<String>,
     /// The rows that the platform would not import, with the reasons.
     pub(crate) skipped: BTreeMap<usize, &'static str>,
+    /// The filled cells, by row. All other reports take their grades from here.
+    pub(crate) grades: BTreeMap<usize, String>,
     history: History,
 }
 
@@ -160,6 +162,22 @@ impl Roster {
         last.and_then(|grade| number(grade)).is_some_and(|points| points > 0.0)
     }
 
+    /// Returns whether an earlier run has written a gradebook.
+    pub(crate) fn was_filled(&self) -> bool {
+        self.kept.history.is_some()
+    }
+
+    /// Returns the grade that a `new` one takes the place of: a person's in the export, or else that of the last gradebook.
+    pub(crate) fn previous_grade(&self, row: usize, new: Option<&String>) -> Option<String> {
+        let key = self.key(row);
+        let exported = self.grade(row);
+        let is_overwritten = exported.is_some() && exported.as_ref() != new && !self.own.contains_key(&key);
+        match self.kept.history.as_ref().filter(|_| !is_overwritten) {
+            Some(History { shown: Some(shown), .. }) => shown.get(&key).cloned(),
+            history => history.and_then(|history| history.last(&key)).cloned().or(exported),
+        }
+    }
+
     /// Returns a row's grade if any earlier run wrote it.
     pub(crate) fn own_grade(&self, row: usize) -> Option<String> {
         let (history, key) = (self.kept.history.as_ref()?, self.key(row));
@@ -241,10 +259,6 @@ impl Roster {
     /// Returns the time of the last upload by Moodle's worksheet.
     pub(crate) fn modified(&self, row: usize) -> Option<&str> {
         self.table.cells(row, Role::Modified).next()
-    }
-
-    pub(crate) fn submitted(&self, row: usize) -> Option<&str> {
-        self.table.cells(row, Role::Submitted).next().filter(|cell| Written::parse(cell).is_ok())
     }
 
     fn status(&self, row: usize) -> &str {
@@ -352,7 +366,12 @@ impl Roster {
         };
         let written =
             points.keys().filter(is_written).map(|row| (self.key(*row), normal(&table.rows[*row][column])));
-        let history = self.history_with(written.collect());
+        let mut history = self.history_with(written.collect());
+
+        let filled = self.table.students().filter(|row| !column::is_blank(&table.rows[*row][column]));
+        let grades = BTreeMap::from_iter(filled.map(|row| (row, normal(&table.rows[row][column]))));
+        history.shown = Some(grades.iter().map(|(row, grade)| (self.key(*row), grade.clone())).collect());
+
         let read = table
             .header
             .iter()
@@ -361,6 +380,7 @@ impl Roster {
         let read = read.map(|(heading, _)| heading.clone()).collect();
         let column =
             format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
-        Ok(Gradebook { csv: importer.file(table, self.column)?, column, read, problems, skipped, history })
+        let csv = importer.file(table, self.column)?;
+        Ok(Gradebook { csv, column, read, problems, skipped, grades, history })
     }
 }

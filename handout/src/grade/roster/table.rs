@@ -54,10 +54,6 @@ impl Role {
         }
     }
 
-    pub(super) fn affects_points(self) -> bool {
-        matches!(self, Self::Team | Self::Submitted | Self::DaysLate | Self::Lateness)
-    }
-
     pub(super) fn identifies(self) -> bool {
         matches!(self, Self::Id | Self::Name | Self::FirstName | Self::LastName)
     }

@@ -12,7 +12,7 @@ use crate::grade::intake::Course;
 use crate::grade::options::Options;
 use crate::labs::Labs;
 use crate::manifest::{self, Suite};
-use crate::sandbox::Backend;
+use crate::sandbox::{Backend, jail};
 use crate::tree::Tree;
 
 /// See the module.
@@ -27,6 +27,7 @@ pub(crate) struct Exam {
     pub(crate) suites: Vec<Suite>,
     /// The suites that students have.
     pub(crate) public: Vec<Suite>,
+    pub(crate) backend: Backend,
     labs: Labs,
 }
 
@@ -36,7 +37,11 @@ impl Exam {
     /// # Errors
     ///
     /// The handout is not clean; a submission could read the hidden tests; a suite is unknown.
-    pub(crate) fn read(options: &Options, backend: &Backend) -> Result<Self> {
+    pub(crate) fn read(options: &Options) -> Result<Self> {
+        jail::close_memory()?;
+        let backend = Backend::named(&options.conditions.isolation)?;
+        note(format!("isolation: {}", backend.describe()));
+
         let (tree, handout) = match &options.handout {
             Some(folder) => clean(folder)?,
             None => {
@@ -44,9 +49,11 @@ impl Exam {
                 (made.tree, made.description)
             }
         };
-        let hidden = options.hidden.as_deref().map(|folder| hidden(folder, &handout, backend)).transpose()?;
+        let hidden =
+            options.hidden.as_deref().map(|folder| hidden(folder, &handout, &backend)).transpose()?;
         let public = manifest::suites(&tree)?;
-        let mut exam = Self { labs: Labs::read(&tree)?, tree, handout, hidden, suites: Vec::new(), public };
+        let labs = Labs::read(&tree)?;
+        let mut exam = Self { labs, backend, tree, handout, hidden, suites: Vec::new(), public };
         exam.suites = chosen(manifest::suites(&exam.with_hidden(&exam.tree))?, &options.suites)?;
         Ok(exam)
     }
@@ -176,8 +183,15 @@ mod tests {
         let made = generate::build(source, &format::Selection::default()).unwrap();
         let (public, labs) = (manifest::suites(&made.tree).unwrap(), Labs::read(&made.tree).unwrap());
         let suites = chosen(public.clone(), &[]).unwrap();
-        let mut exam =
-            Exam { tree: made.tree, handout: made.description, hidden: None, suites, public, labs };
+        let mut exam = Exam {
+            tree: made.tree,
+            handout: made.description,
+            hidden: None,
+            suites,
+            public,
+            labs,
+            backend: Backend::LimitsOnly,
+        };
         assert_eq!(Vec::from_iter(exam.course().unwrap().optional), ["labs/raft/src/lease_server.rs"]);
         exam.suites.clone_from(&exam.public);
         assert!(exam.course().unwrap().optional.is_empty());

@@ -11,6 +11,8 @@ use crate::grade::marks::{self, Marks};
 use crate::grade::options::Options;
 use crate::grade::review::students;
 use crate::grade::roster::Roster;
+use crate::grade::run::exam::Exam;
+use crate::grade::store::class::Class;
 use crate::grade::store::earlier::Earlier;
 use crate::grade::store::grades::Graded;
 use crate::grade::store::log;
@@ -32,7 +34,7 @@ impl<'a> Facts<'a> {
         // Opening the log reports any damage.
         let resumed = log::read(&out.join(log::FILE)).ok().map(|(grading, _)| grading);
         let earlier = match &options.since {
-            Some(path) => Some(Earlier::read(path, options.is_partial())?),
+            Some(path) => Some(Class::since(path, options.is_partial())?),
             None if resumed.is_some() => Earlier::kept(out)?,
             None => None,
         };
@@ -42,7 +44,7 @@ impl<'a> Facts<'a> {
             (own, _) => own,
         };
         let marks = marks.unwrap_or_default();
-        let before = earlier.as_ref().map(|earlier| resumed.as_ref().unwrap_or(&earlier.grading));
+        let before = resumed.as_ref().or(earlier.as_ref().map(|earlier| &earlier.grading));
         let deadline = match (&options.deadline, before.and_then(|grading| grading.deadline.as_ref())) {
             (Some(text), _) => Some(marks.deadline(text).context("`--deadline`")?),
             (None, Some(text)) => Some(text.parse().context("the earlier grading's `--deadline`")?),
@@ -54,10 +56,21 @@ impl<'a> Facts<'a> {
 
     /// Returns the folder of results, and then that of the earlier grading.
     pub(crate) fn folders(&self) -> Vec<&Path> {
-        [&*self.options.out]
-            .into_iter()
-            .chain(self.earlier.as_ref().map(|earlier| &*earlier.folder))
-            .collect()
+        [&*self.options.out].into_iter().chain(self.earlier_folder()).collect()
+    }
+
+    pub(crate) fn earlier_folder(&self) -> Option<&Path> {
+        self.earlier.as_ref().map(|earlier| &*earlier.folder)
+    }
+
+    pub(crate) fn exam(&self) -> Result<Exam> {
+        let mut exam = Exam::read(self.options)?;
+
+        // A regrade of some tests needs the others too, for new uploads.
+        if let Some(earlier) = self.completing() {
+            exam.include(|suite| earlier.grading.suites.contains_key(suite))?;
+        }
+        Ok(exam)
     }
 
     /// Returns the earlier grading, if only some of its tests are graded again.

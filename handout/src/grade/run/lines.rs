@@ -40,7 +40,7 @@ pub(crate) fn add(
         .map(|record| record.test.clone())
         .collect();
     let suite = grader.exam.public.iter().find(|suite| suite.name == grade.suite && !wanted.is_empty());
-    let (Some(suite), Some(lab), Some(reader)) = (suite, grader.lab, grader.reader) else { return Ok(()) };
+    let (Some(suite), Some(lab), Some(reader)) = (suite, &grader.lab, &grader.reader) else { return Ok(()) };
     slot.forget_programs()?;
     slot.set(tree)?;
     let program = slot.build_with_counters(suite, &grader.exam.packages(), budget)?;

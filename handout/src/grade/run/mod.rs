@@ -9,5 +9,6 @@ pub(super) mod pending;
 pub(super) mod prepare;
 pub(super) mod settle;
 pub(super) mod slot;
+pub(super) mod sources;
 pub(super) mod time;
 pub(super) mod traces;

@@ -1,7 +1,7 @@
 //! Grades one submission: compiles and runs its suites, one after the other.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use format::{Judgement, LastRun};
@@ -9,27 +9,33 @@ use format::{Judgement, LastRun};
 use crate::console::note;
 use crate::grade::intake::Content;
 use crate::grade::options::Options;
+use crate::grade::report;
+use crate::grade::review::reason::HOME_RUN;
 use crate::grade::run::build::Builder;
 use crate::grade::run::exam::Exam;
 use crate::grade::run::settle::settle;
 use crate::grade::run::slot::{Built, Refusal, Slot};
 use crate::grade::run::time::{Budget, Deadline};
-use crate::grade::run::{lines, traces};
-use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Visibility, Worth, cause, total};
-use crate::grade::{replay, report};
+use crate::grade::run::{lines, sources, traces};
+use crate::grade::store::grades::{
+    Graded, Grading, SuiteGrade, Visibility, Worth, cause, earlier_folder, total,
+};
 use crate::manifest::Suite;
 use crate::tree::Tree;
 
-/// Everything that submissions are graded with, except for their slots.
-#[derive(Clone, Copy, Debug)]
+/// Everything that submissions are graded with.
+#[derive(Debug)]
 pub(crate) struct Grader<'a> {
     pub(crate) options: &'a Options,
     pub(crate) exam: &'a Exam,
-    pub(crate) grading: &'a Grading,
+    pub(crate) grading: Grading,
+    /// One for each job.
+    pub(crate) slots: Vec<Slot>,
     /// The handout's own `lab`, which makes pages of traces.
-    pub(crate) lab: Option<&'a Path>,
+    pub(crate) lab: Option<PathBuf>,
     /// Its reader of coverage data, if feedback is to have executed lines.
-    pub(crate) reader: Option<&'a Path>,
+    pub(crate) reader: Option<PathBuf>,
+    pub(crate) _lock: fs::File,
 }
 
 /// Work to grade, with its tests.
@@ -50,6 +56,8 @@ pub(crate) struct Work<'a> {
     /// The folder of its results.
     pub(crate) folder: &'a Path,
     pub(crate) deadline: Deadline,
+    /// Words of which the name of a test must contain one.
+    only: &'a [String],
 }
 
 impl Grader<'_> {
@@ -58,22 +66,21 @@ impl Grader<'_> {
     /// # Errors
     ///
     /// The grader or its sandbox failed, which is not the submission's fault.
-    pub(crate) fn grade(&self, slot: &Slot, task: Task<'_>) -> Result<Graded> {
-        let Self { options, exam, grading, .. } = *self;
-        let Task { name, content, version, .. } = task;
-        let mut folder = options.out.join("submissions").join(name);
-        folder.extend(version.map(|id| format!("earlier-{id:.12}")));
-        if folder.exists() {
-            fs::remove_dir_all(&folder).with_context(|| format!("cannot empty `{}`", folder.display()))?;
-        }
-        fs::create_dir_all(&folder)?;
+    pub(crate) fn grade(&self, job: usize, task: Task<'_>) -> Result<Graded> {
+        let Self { options, exam, .. } = *self;
+        let slot = &self.slots[job];
+        let Task { name, content, grading, version } = task;
+        let place = version.map_or(name.to_owned(), |id| earlier_folder(name, id));
+        let folder = options.out.join("submissions").join(place);
+        sources::keep(&content.tree, &folder)
+            .with_context(|| format!("cannot write `{}`", folder.display()))?;
         // A submission could read at compile time what others have handed in.
         slot.forget_submission(&exam.packages())?;
-        replay::keep_sources(&content.tree, &folder)?;
-        let deadline = Deadline::after(options.budget);
+        let deadline = Deadline::after(options.conditions.budget_seconds);
+        let seconds = options.conditions.compile_seconds;
         let tree = content.over(&exam.tree);
-        let mut builder = Builder::new(slot, exam, &tree, Budget::seconds(options.compile_seconds, deadline));
-        let work = Work { slot, tree: &tree, folder: &folder, deadline };
+        let mut builder = Builder::new(slot, exam, &tree, Budget::seconds(seconds, deadline));
+        let work = Work { slot, tree: &tree, folder: &folder, deadline, only: &grading.only };
         let mut graded = Graded {
             origin: content.origin.clone(),
             doubts: content.doubts.clone(),
@@ -84,7 +91,7 @@ impl Grader<'_> {
             let Some(tests) = grading.suites.get(&suite.name) else { continue };
             // If the grader is stopped during this suite, the results so far are there.
             if version.is_none() {
-                report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
+                report::write_one(&graded.clone().complete(grading), grading, "", &options.out)?;
             }
             let Some(grade) = self.suite(&work, &mut builder, suite, tests)? else { break };
             if let Some((note, has_lost)) = other_points(&grade, grading, &content.claimed) {
@@ -96,8 +103,8 @@ impl Grader<'_> {
         if version.is_some() {
             return Ok(graded.complete(grading));
         }
-        report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
-        let mut budget = Budget::seconds(options.compile_seconds, deadline);
+        report::write_one(&graded.clone().complete(grading), grading, "", &options.out)?;
+        let mut budget = Budget::seconds(seconds, deadline);
         for grade in &mut graded.suites {
             // The points are known, and must not be lost for a hint.
             if let Err(error) = lines::add(self, &work, grade, &mut budget) {
@@ -118,7 +125,7 @@ impl Grader<'_> {
         suite: &Suite,
         tests: &[Worth],
     ) -> Result<Option<SuiteGrade>> {
-        let Work { slot, tree, folder, deadline } = *work;
+        let Work { slot, tree, folder, deadline, only } = *work;
         if deadline.is_over() {
             return Ok(None);
         }
@@ -136,12 +143,12 @@ impl Grader<'_> {
             }
         };
         slot.set(tree)?;
-        let run = slot.run(suite, &program, &self.grading.only, deadline)?;
+        let run = slot.run(suite, &program, only, deadline)?;
         let output = [&*run.ended.stdout, &*run.ended.stderr].join("\n");
         fs::write(folder.join(format!("{}-output.txt", suite.name)), &*portable::printable(&output))?;
         let mut grade = settle(&suite.name, tests, &run, deadline.is_over());
         for record in &mut grade.tests {
-            traces::keep(slot, self.lab, record, &suite.name, folder)?;
+            traces::keep(slot, self.lab.as_deref(), record, &suite.name, folder)?;
         }
         Ok(Some(grade))
     }
@@ -157,7 +164,7 @@ fn other_points(suite: &SuiteGrade, grading: &Grading, claimed: &[LastRun]) -> O
         if grading.shown.of(false) == Visibility::Visible { earned.to_string() } else { "others".to_owned() };
     let when = if claimed.stale { " before later edits" } else { "" };
     let note =
-        format!("its author had {} of {points} points in {}{when}, here {here}", claimed.earned, suite.suite);
+        format!("{HOME_RUN} {} of {points} points in {}{when}, here {here}", claimed.earned, suite.suite);
     let differs = points > 0.0 && claimed.points == points && claimed.earned != earned;
     differs.then_some((note, claimed.earned > earned && !claimed.stale))
 }

@@ -10,16 +10,19 @@ use crate::console::note;
 use crate::grade::intake::{Content, Course, Intake, Submission};
 use crate::grade::marks::versions;
 use crate::grade::report::publish;
+use crate::grade::review::questions;
+use crate::grade::review::reason::Stored;
 use crate::grade::review::students;
 use crate::grade::review::ties::Ties;
 use crate::grade::run::facts::Facts;
 use crate::grade::run::one::Task;
+use crate::grade::run::sources;
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::earlier::Earlier;
-use crate::grade::store::grades::{Graded, Grading, LACKING, total};
+use crate::grade::store::grades::{Graded, Grading, earlier_folder, total};
 use crate::grade::store::log::Log;
-use crate::grade::store::shard;
+use crate::grade::store::{shard, stored};
 use crate::grade::{marks, report};
 use crate::parallel::{in_jobs, locked};
 
@@ -41,12 +44,7 @@ type Runner<'a> = &'a dyn Fn(Task<'_>) -> Result<Graded>;
 
 impl<'a> Pending<'a> {
     /// Begins or continues the log, and stores what later runs need.
-    pub(crate) fn open(
-        facts: &'a Facts<'a>,
-        course: &'a Course,
-        intake: &Intake,
-        prepared: Grading,
-    ) -> Result<Self> {
+    pub(crate) fn open(facts: &'a Facts<'a>, course: &'a Course, prepared: Grading) -> Result<Self> {
         let (options, out) = (facts.options, &facts.options.out);
         let deadline = facts.deadline.as_ref().map(ToString::to_string);
         let available = Grading { shard: options.shard, shown: options.shown, deadline, ..prepared };
@@ -67,14 +65,73 @@ impl<'a> Pending<'a> {
         if let Some(earlier) = facts.earlier.as_ref().filter(|_| options.since.is_some()) {
             marks::take_along(&earlier.folder, out)?;
         }
-        publish::tie_before_grading(out, facts.earlier.as_ref().map(|earlier| &*earlier.folder))?;
-        let mut log = Log::open(out, &selected, options.resume)?;
+        publish::tie_before_grading(out, facts.earlier_folder())?;
+        let log = Log::open(out, &selected, options.resume)?;
         Earlier::keep(facts.earlier.as_ref(), out)?;
-        shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), out)?;
-        let mut downloads = Downloads::read(&facts.folders())?;
-        downloads.update(&options.submissions, intake, &log)?;
-        downloads.reconcile(&mut log, intake, out)?;
         Ok(Self { facts, course, selected, available, counted, log: Mutex::new(log) })
+    }
+
+    /// Records a download, and settles the submissions that it lacks.
+    pub(crate) fn receive(&self, intake: &Intake) -> Result<()> {
+        let options = self.facts.options;
+        let mut log = locked(&self.log);
+        shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), &options.out)?;
+
+        let is_new = log.all().next().is_none();
+        if let Some(earlier) = self.facts.earlier.as_ref().filter(|earlier| is_new && earlier.is_unmarked) {
+            self.carry_over(earlier, intake, &mut log)?;
+        }
+
+        let mut downloads = Downloads::read(&self.facts.folders())?;
+        downloads.update(&options.submissions, intake, &log)?;
+        downloads.reconcile(&mut log, intake, &options.out)
+    }
+
+    /// Copies the results of those who are not graded again from the earlier grading.
+    fn carry_over(&self, earlier: &Earlier, intake: &Intake, log: &mut Log) -> Result<()> {
+        let Facts { options, marks, .. } = self.facts;
+        for (name, old) in &earlier.graded {
+            let is_given = |one: &Submission| one.name == *name || one.origin.uploads.contains(name);
+            let is_dropped = marks.settles(&questions::only_earlier(name));
+            let is_elsewhere = options.shard.is_some_and(|shard| !shard.has(name));
+            if intake.submissions.iter().any(is_given) || is_dropped || is_elsewhere {
+                continue;
+            }
+
+            let files = earlier.folder.join("submissions").join(name);
+            if files.exists() {
+                stored::copy(&files, &options.out.join("submissions").join(name))?;
+            }
+            let mut carried = old.clone();
+            carried.carried.get_or_insert_with(|| earlier.grading.fingerprint());
+            // No download can withdraw it by lacking it.
+            carried.origin.download.clear();
+            log.add(carried)?;
+        }
+        Ok(())
+    }
+
+    /// Runs all tests on a submission, and on its earlier work that was graded, whatever results the log has.
+    pub(crate) fn again(&self, old: &Graded, content: &Content, run: Runner<'_>) -> Result<()> {
+        let started = Instant::now();
+        let task = Task { name: &old.name, content, grading: &self.available, version: None };
+        let mut new = self.counted_part(run(task)?);
+        if old.tests().next().is_some() && new.earned() > old.earned() {
+            new.notes.retain(|note| Stored::parse(note) != Stored::HomeRun);
+            new.doubts.retain(|doubt| Stored::parse(doubt) != Stored::HomeRun);
+        }
+
+        let mut versions = old.versions.clone();
+        let folders = self.facts.options.out.join("submissions");
+        for version in &mut versions {
+            if let Ok(content) =
+                &sources::read(&folders.join(earlier_folder(&old.name, &version.id)), self.course)
+            {
+                let result = run(Task { content, version: Some(&version.id), ..task })?;
+                version.suites = Some(self.counted_part(result).suites);
+            }
+        }
+        self.add(Graded { versions, knows_versions: old.knows_versions, ..new }, started)
     }
 
     /// Grades the submissions, and then the earlier work that may earn more than a late one. Returns those that could not be graded,
@@ -101,9 +158,8 @@ impl<'a> Pending<'a> {
             })?;
             let Facts { options, marks, roster, .. } = self.facts;
             let mut class = Class::read(&options.out)?;
-            let wanted = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?
-                .marks
-                .wanted;
+            let decided = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?;
+            let wanted = decided.marks.wanted;
             let others = submissions.iter().filter(|one| !locked(&failures).contains_key(&one.name));
             round = others.filter_map(|one| Some((one, Some(*wanted.get(&one.name)?)))).collect();
         }
@@ -123,20 +179,20 @@ impl<'a> Pending<'a> {
                 ..Graded::refused(name, &format!("{error:#}"), &self.counted)
             },
         };
-        let logged = locked(&self.log).get(name).cloned();
+        let logged = locked(&self.log).get(name).filter(|old| old.carried.is_none()).cloned();
         let earlier = self.facts.earlier.as_ref().and_then(|earlier| earlier.of(&new));
-        let is_known = earlier.is_some_and(|old| old.hash == new.hash && self.covers(old));
+        let is_known =
+            earlier.is_some_and(|old| old.hash == new.hash && old.carried.is_none() && self.covers(old));
         let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
         let knows_versions = new.origin.has_history();
-        let doubts = Vec::from_iter(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
-        let Ok(mut content) = content else {
-            return self.add(Graded { doubts, versions, knows_versions, ..new }, started);
+        let Ok(content) = content else {
+            return self.add(Graded { versions, knows_versions, ..new }, started);
         };
-        content.doubts.extend(doubts);
         if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {
             // The same files may have been uploaded again, later.
             let mut same = Graded { origin: new.origin, versions, knows_versions, ..old.clone() };
-            same.doubts.retain(|doubt| doubt != LACKING);
+            same.doubts
+                .retain(|doubt| content.doubts.contains(doubt) || Stored::parse(doubt) == Stored::HomeRun);
             if same != old {
                 locked(&self.log).add(same)?;
             }
@@ -193,7 +249,7 @@ impl<'a> Pending<'a> {
     }
 
     fn add(&self, graded: Graded, started: Instant) -> Result<()> {
-        report::write_one(&graded, &self.counted, &self.facts.options.out)?;
+        report::write_one(&graded, &self.counted, "", &self.facts.options.out)?;
         let line = progress(&graded);
         let number = locked(&self.log).add(graded)?;
         note(format!("[{number}] {line} ({:.0} s)", started.elapsed().as_secs_f64()));

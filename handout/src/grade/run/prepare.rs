@@ -9,15 +9,17 @@ use serde_json::{Value, json};
 
 use crate::cargo;
 use crate::console::note;
-use crate::grade::options::Options;
+use crate::grade::options::{HANDOUT, HIDDEN, Options};
 use crate::grade::run::build::Builder;
 use crate::grade::run::exam::Exam;
+use crate::grade::run::facts::Facts;
+use crate::grade::run::one::Grader;
 use crate::grade::run::slot::{Built, Refusal, Settings, Slot, Tools};
 use crate::grade::run::time::{Budget, Deadline};
-use crate::grade::store::grades::Worth;
+use crate::grade::store::grades::{Conditions, Grading, SCHEMA, Worth};
+use crate::grade::store::stored;
 use crate::manifest::Suite;
 use crate::results::{self, Record};
-use crate::sandbox::Backend;
 use crate::sandbox::jail::{self, Limits};
 
 /// The seconds for compiling the handout itself: it is trusted, there is much of it, and the machine may be slow.
@@ -26,15 +28,14 @@ const HANDOUT_SECONDS: u64 = 4 * 3600;
 /// The tests of each suite, with their points.
 type Tests = BTreeMap<String, Vec<Worth>>;
 
-/// See the module.
-#[derive(Debug)]
-pub(crate) struct Prepared {
-    pub(crate) slots: Vec<Slot>,
-    pub(crate) tests: Tests,
-    /// The handout's own `lab`, which makes pages of traces.
-    pub(crate) lab: Option<PathBuf>,
-    /// Its reader of coverage data, if feedback is to have executed lines.
-    pub(crate) reader: Option<PathBuf>,
+/// Keeps the handout of a grading, since the repository moves on.
+pub(crate) fn keep_exam(options: &Options, exam: &Exam) -> Result<()> {
+    let link = options.out.join(HIDDEN);
+    let _not_there = fs::remove_file(&link);
+    if let Some(hidden) = &options.hidden {
+        std::os::unix::fs::symlink(hidden.canonicalize()?, link)?;
+    }
+    exam.tree.sync(&options.out.join(HANDOUT), &|_| false)
 }
 
 /// Makes the folder of the slots, and keeps other graders out of it while the returned file is open.
@@ -51,98 +52,106 @@ pub(crate) fn lock(out: &Path) -> Result<fs::File> {
 }
 
 /// Returns the first slot of a grading, and the viewer.
-pub(crate) fn for_replay(options: &Options, exam: &Exam, backend: &Backend) -> Result<(Slot, PathBuf)> {
-    let scratch = options.out.join(".work");
-    let mut slots: Vec<Slot> = slots(options, exam, backend, &scratch, 1)?.iter().map(Slot::alone).collect();
-    let lab = scratch.join("lab");
+pub(crate) fn for_replay(options: &Options, exam: &Exam) -> Result<(Slot, PathBuf)> {
+    let slot = slots(options, exam, 1)?[0].alone();
+    let lab = options.out.join(".work/lab");
     if !lab.exists() {
         note("compiling the handout …");
-        build_lab(&slots, exam, &lab)?;
+        build_lab(&slot, exam, &lab)?;
     }
-    Ok((slots.remove(0), lab.canonicalize().context("the handout has no viewer")?))
+    Ok((slot, lab.canonicalize().context("the handout has no viewer")?))
 }
 
 /// Prepares a grading with this number of jobs. Only a new handout is compiled, or one with new options.
-pub(crate) fn prepare(
-    options: &Options,
-    exam: &Exam,
-    only: &[String],
-    backend: &Backend,
-    jobs: usize,
-) -> Result<Prepared> {
+pub(crate) fn prepare<'a>(facts: &'a Facts, exam: &'a Exam, jobs: usize) -> Result<Grader<'a>> {
+    let options = facts.options;
+    let _lock = lock(&options.out)?;
     let scratch = options.out.join(".work");
-    let slots = slots(options, exam, backend, &scratch, jobs)?;
+    if let Some(earlier) = facts.earlier_folder().filter(|_| !scratch.join("slot-0").exists()) {
+        take_build(&earlier.join(".work"), &scratch);
+    }
+
+    let slots = slots(options, exam, jobs)?;
+    let first = slots[0].alone();
+    let only = if facts.completing().is_some() { &[] } else { &options.only[..] };
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
         "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites, "only": only,
-        "jobs": jobs, "isolation": options.isolation, "reads": Worth::VERSION, "selection": selection(exam),
+        "isolation": exam.backend.describe(), "reads": Worth::VERSION, "selection": selection(exam),
     });
+
     let file = scratch.join("prepared.json");
     let (lab, reader) = (scratch.join("lab"), scratch.join("coverage"));
-    let tests = match prepared_before(&file, &key)? {
-        Some(tests) => tests,
-        None => {
-            note("compiling the handout …");
-            let slots: Vec<Slot> = slots.iter().map(Slot::alone).collect();
-            let _not_there = fs::remove_file(&reader);
-            build_lab(&slots, exam, &lab)?;
-            let tests = ask(&slots, exam, only)?;
-            // A grader that is killed here prepares again.
-            let part = scratch.join("prepared.part");
-            fs::write(&part, serde_json::to_vec(&json!({ "key": key, "tests": tests }))?)?;
-            fs::rename(&part, &file)?;
-            tests
-        }
-    };
+    let mut kept: Value = stored::read(&file, 1).unwrap_or_default();
+    let is_new = kept["key"] != key;
+    if is_new {
+        note("compiling the handout …");
+        let _not_there = fs::remove_file(&reader);
+        build_lab(&first, exam, &lab)?;
+        kept = json!({ "key": key, "tests": ask(&first, exam, only)? });
+    }
+    for slot in slots[1..].iter().filter(|slot| is_new || !slot.has_build()) {
+        slot.copy_from(&first)?;
+    }
+    stored::write(&file, &kept)?;
+
     // The same variable turns executed lines off in a student's run.
     let wants_lines = std::env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
     if wants_lines && exam.has_package("coverage") && lab.exists() && !reader.exists() {
-        let first = slots.first().context("a grading needs a job")?.alone();
         first.set(&exam.tree)?;
         if let Err(error) = first.build_reader(&reader, &mut budget()) {
             note(format!("feedback will have only inferred source locations: {error:#}"));
         }
     }
     let reader = reader.canonicalize().ok().filter(|_| wants_lines);
-    Ok(Prepared { slots, tests, lab: lab.canonicalize().ok(), reader })
+
+    let grading = Grading {
+        record: "grading".to_owned(),
+        schema: SCHEMA,
+        version: exam.handout.edition.version.clone(),
+        hash: exam.handout.edition.hash.clone(),
+        grading_hash: exam.handout.edition.grading_hash.clone(),
+        hidden: exam.hidden_hash(),
+        only: only.to_vec(),
+        conditions: Some(Conditions { isolation: exam.backend.describe().into(), ..options.conditions }),
+        suites: serde_json::from_value(kept["tests"].take()).context("`prepared.json` is damaged")?,
+        ..Grading::default()
+    };
+    Ok(Grader { options, exam, grading, slots, lab: lab.canonicalize().ok(), reader, _lock })
 }
 
-fn prepared_before(file: &Path, key: &Value) -> Result<Option<Tests>> {
-    let old: Option<Value> = fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-    let Some(old) = old.filter(|old| old["key"] == *key) else { return Ok(None) };
-    let tests = serde_json::from_value(old["tests"].clone());
-    tests.map(Some).with_context(|| format!("`{}` is damaged", file.display()))
+/// Copies the build of an earlier grading, so that only what has changed is compiled. The record of the build comes last.
+fn take_build(from: &Path, to: &Path) {
+    let names = ["slot-0", "lab", "coverage", "prepared.json"];
+    let mut present = names.into_iter().filter(|name| from.join(name).exists());
+    let _otherwise_compiled = present.try_for_each(|name| stored::copy(&from.join(name), &to.join(name)));
 }
 
-fn slots(
-    options: &Options,
-    exam: &Exam,
-    backend: &Backend,
-    scratch: &Path,
-    jobs: usize,
-) -> Result<Vec<Slot>> {
+fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
+    let scratch = &options.out.join(".work");
     // The handout names its toolchain in a file.
     let place = scratch.join("toolchain");
     fs::create_dir_all(&place)?;
     if exam.tree.0.contains_key("rust-toolchain.toml") {
         exam.tree.write_file(&place, "rust-toolchain.toml")?;
     }
+    let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = options.conditions;
     let settings = Settings {
         tools: Tools::find(&place)?,
         selection: selection(exam),
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
-            process_mib: options.memory_mib / 4 * 3,
-            processor_seconds: options.seconds,
+            process_mib: memory_mib / 4 * 3,
+            processor_seconds: suite_seconds,
             file_mib: 256,
             processes: 512,
-            memory_mib: options.memory_mib,
-            seconds: options.seconds,
+            memory_mib,
+            seconds: suite_seconds,
             output_mib: 16,
         },
-        compile_mib: options.compile_memory_mib,
-        seed: options.seed,
-        closed: options.hidden.is_some() && !backend.isolates(),
+        compile_mib: compile_memory_mib.unwrap_or(memory_mib),
+        seed,
+        closed: options.hidden.is_some() && !exam.backend.isolates(),
     };
     let own = jail::processors();
     (0..jobs)
@@ -150,7 +159,7 @@ fn slots(
             let share = (own.len() / jobs).max(1);
             // Each job has processors of its own, so that more jobs do not slow down a test.
             let mine = own.iter().cycle().skip(number * share).take(share.min(own.len())).copied().collect();
-            Slot::new(scratch, number, mine, backend, &settings)
+            Slot::new(scratch, number, mine, &exam.backend, &settings)
         })
         .collect()
 }
@@ -168,12 +177,11 @@ fn selection(exam: &Exam) -> Vec<String> {
 }
 
 /// Compiles the handout's own `lab`, if the handout has it. Without it traces have no pages.
-fn build_lab(slots: &[Slot], exam: &Exam, lab: &Path) -> Result<()> {
+fn build_lab(first: &Slot, exam: &Exam, lab: &Path) -> Result<()> {
     let _not_there = fs::remove_file(lab);
     let graded = exam.public.iter().find(|public| exam.suites.iter().any(|suite| suite.name == public.name));
     if let Some(suite) = graded.or(exam.public.first()).filter(|_| has_viewer(exam)) {
         note("  the engine and the viewer");
-        let first = slots.first().context("a grading needs a job")?;
         first.set(&exam.tree)?;
         if let Err(error) = first.build_lab(suite, lab, &mut budget()) {
             note(format!("traces will have no pages: {error:#}"));
@@ -186,9 +194,8 @@ fn budget() -> Budget {
     Budget::seconds(HANDOUT_SECONDS, Deadline::default())
 }
 
-/// Compiles the handout in all slots, and learns the tests and their points by running the skeleton.
-fn ask(slots: &[Slot], exam: &Exam, only: &[String]) -> Result<Tests> {
-    let (first, others) = slots.split_first().context("a grading needs a job")?;
+/// Compiles the handout, and learns the tests and their points by running the skeleton.
+fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
     let mut tests = Tests::new();
     let mut builder = Builder::new(first, exam, &exam.tree, budget());
     for (suite, number) in exam.suites.iter().zip(1..) {
@@ -208,9 +215,6 @@ fn ask(slots: &[Slot], exam: &Exam, only: &[String]) -> Result<Tests> {
     }
     if tests.is_empty() {
         bail!("no test has a name with {} in it", only.join(" or "));
-    }
-    for slot in others {
-        slot.copy_from(first)?;
     }
     Ok(tests)
 }

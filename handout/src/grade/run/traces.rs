@@ -15,6 +15,12 @@ const MOST_PAGE: u64 = 32 << 20;
 /// The largest transcript that is kept.
 const MOST_TEXT: u64 = 1 << 20;
 
+/// Returns the place of a test's trace in a submission's folder.
+pub(crate) fn path(suite: &str, test: &str) -> String {
+    let name = format!("{suite}-{test}").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
+    format!("traces/{name}.json")
+}
+
 /// Copies the trace of a failure next to the other results, with a page to step through it and a transcript of its steps, and
 /// names them in the record.
 pub(crate) fn keep(
@@ -26,9 +32,7 @@ pub(crate) fn keep(
 ) -> Result<()> {
     let Some(trace) = record.trace.take() else { return Ok(()) };
     let Some(bytes) = slot.left(&trace, MOST_TRACE) else { return Ok(()) };
-    let plain = |c: char| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' };
-    let name: String = format!("{suite}-{}", record.test).chars().map(plain).collect();
-    let path = format!("traces/{name}.json");
+    let path = path(suite, &record.test);
     fs::create_dir_all(folder.join("traces"))?;
     fs::write(folder.join(&path), &bytes)?;
     cluster::note_rule(record, &bytes);

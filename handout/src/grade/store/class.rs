@@ -1,4 +1,4 @@
-//! A class: all submissions with their grades, and the changes since an earlier grading.
+//! A class: all submissions with their grades.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,16 +19,6 @@ pub(crate) struct Class {
     pub(crate) earlier: Option<Earlier>,
 }
 
-/// A test whose points changed.
-#[derive(Debug, PartialEq)]
-pub(crate) struct Change<'a> {
-    pub(crate) name: &'a str,
-    pub(crate) suite: &'a str,
-    pub(crate) test: &'a str,
-    pub(crate) before: f64,
-    pub(crate) after: f64,
-}
-
 impl Class {
     /// Works out a class from its folder of results: from the log, and from an earlier grading where only some tests were graded
     /// again. Marks are not applied.
@@ -37,13 +27,28 @@ impl Class {
         let mut graded: Vec<Graded> = graded.into_values().collect();
         let earlier = Earlier::kept(out)?;
         if let Some(earlier) = earlier.as_ref().filter(|earlier| earlier.completes) {
-            for one in &mut graded {
+            for one in graded.iter_mut().filter(|one| one.carried.is_none()) {
                 let folder = out.join("submissions").join(&one.name);
                 *one = earlier.complete(one, &grading, &folder)?;
             }
             grading = earlier.grading_with(&grading);
         }
         Ok(Self { grading, graded, earlier })
+    }
+
+    /// Reads the grading that `--since` names: a folder of results, or a `results.jsonl`.
+    pub(crate) fn since(path: &Path, completes: bool) -> Result<Earlier> {
+        let file = if path.is_dir() { path.join(log::RESULTS) } else { path.to_owned() };
+        let mut earlier = Earlier::read(&file, completes)?;
+
+        // The log has the results before the marks, and the explanations of failures.
+        if file.ends_with(log::RESULTS)
+            && let Ok(class) = Self::read(&earlier.folder)
+        {
+            earlier.graded = class.graded.into_iter().map(|one| (one.name.clone(), one)).collect();
+            earlier.is_unmarked = true;
+        }
+        Ok(earlier)
     }
 
     /// Returns the tests with their suites, in the order in which they run.
@@ -60,29 +65,9 @@ impl Class {
         total(self.tests().iter().map(|(_, worth)| worth.points))
     }
 
-    /// Returns the tests whose points differ from the earlier grading. Tests that only one of the two has do not count.
-    pub(crate) fn changes(&self) -> Vec<Change<'_>> {
-        let Some(earlier) = &self.earlier else { return Vec::new() };
-        let mut changes = Vec::new();
-        for graded in &self.graded {
-            let Some(old) = earlier.of(graded) else { continue };
-            let before: BTreeMap<(&str, &str), f64> =
-                old.tests().map(|(suite, record)| ((suite, record.test.as_str()), record.earned)).collect();
-            for (suite, record) in graded.tests() {
-                if let Some(before) =
-                    before.get(&(suite, record.test.as_str())).filter(|before| **before != record.earned)
-                {
-                    changes.push(Change {
-                        name: &graded.name,
-                        suite,
-                        test: &record.test,
-                        before: *before,
-                        after: record.earned,
-                    });
-                }
-            }
-        }
-        changes
+    /// Returns the tests and options that differ from the earlier grading, since a forgotten option changes points.
+    pub(crate) fn differences(&self) -> impl Iterator<Item = String> {
+        self.earlier.iter().flat_map(|earlier| self.grading.differences(&earlier.grading))
     }
 
     /// Returns submissions with the same graded files.

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
-use crate::console::note;
+use crate::console::{listed, note};
 use crate::grade::intake::Intake;
 use crate::grade::intake::origin::Origin;
-use crate::grade::store::grades::{Graded, LACKING, Version};
+use crate::grade::store::grades::{Graded, Version};
 use crate::grade::store::log::Log;
 use crate::grade::store::stored;
 
@@ -60,12 +60,7 @@ impl Downloads {
             let page = folders.iter().find_map(|folder| portable::read_text(folder.join("index.html")).ok());
             return Ok(Self::recover(&page.unwrap_or_default()));
         };
-        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
-        ensure!(
-            format::newer_schema(&text, SCHEMA).is_none(),
-            "`{FILE}` has a newer format; use a newer version of this program"
-        );
-        serde_json::from_str(&text).with_context(|| format!("`{}` is damaged", path.display()))
+        stored::read(&path, SCHEMA)
     }
 
     /// Finds the questions in the class page, which is the only place where older folders have them.
@@ -174,7 +169,7 @@ impl Downloads {
     }
 
     /// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name. Another path may
-    /// replace their download or only add to it, so a submission that it lacks stays and needs a person.
+    /// replace their download or only add to it, so a submission that it lacks stays.
     pub(crate) fn reconcile(self, log: &mut Log, intake: &Intake, out: &Path) -> Result<()> {
         let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
         let uploads: BTreeSet<&String> =
@@ -186,20 +181,11 @@ impl Downloads {
         if !gone.is_empty() {
             note(format!("no longer among the submissions: {}", gone.join(", ")));
         }
-        let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
-            log.all().partition(|old| names.contains(&old.name));
-        let is_single = intake.exports.is_empty() && names.len() == 1;
-        let is_replaced = |old: &&Graded| {
-            let beside =
-                |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
-            old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
-                || !is_single && beside(&present) >= beside(&absent)
-        };
-        for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
-            if !old.doubts.iter().any(|doubt| doubt == LACKING) {
-                old.doubts.push(LACKING.to_owned());
-                log.add(old)?;
-            }
+
+        let others = log.all().filter(|old| !names.contains(&old.name) && !old.origin.is_replacement);
+        let others = listed(others.map(|old| &old.name));
+        if !others.is_empty() {
+            note(format!("not in this download, so they keep their results: {others}"));
         }
         Ok(())
     }

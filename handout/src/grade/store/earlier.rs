@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
+use crate::grade::review::reason::Stored;
 use crate::grade::store::grades::{Graded, Grading, Regraded, SuiteGrade, Worth, total};
-use crate::grade::store::{log, stored};
+use crate::grade::store::{log, shard, stored};
 use crate::manifest;
 use crate::results::{Record, without_marks};
 
@@ -25,22 +26,30 @@ pub(crate) struct Earlier {
     pub(crate) folder: PathBuf,
     /// Whether it has the tests that are not graded now.
     pub(crate) completes: bool,
+    /// Whether the results are free of marks, so that they can be carried over whole.
+    #[serde(default)]
+    pub(crate) is_unmarked: bool,
     /// The submissions that it knew of and has no result for.
     #[serde(default)]
     ungraded: BTreeSet<String>,
 }
 
 impl Earlier {
-    /// Reads the `results.jsonl` of a grading, or of the folder of one.
+    /// Reads the `results.jsonl` of a grading.
     pub(crate) fn read(path: &Path, completes: bool) -> Result<Self> {
-        let path = if path.is_dir() { path.join("results.jsonl") } else { path.to_owned() };
-        let (grading, graded) = log::read(&path)?;
+        let (grading, mut graded) = log::read(path)?;
         let folder = path.canonicalize()?.parent().map(Path::to_owned).unwrap_or_default();
         let mut ungraded = Self::kept(&folder)?.map(|before| before.names()).unwrap_or_default();
+        ungraded.extend(shard::read_class(&folder).unwrap_or_default());
         for name in graded.values().flat_map(|one| one.origin.uploads.iter().chain([&one.name])) {
             ungraded.remove(name);
         }
-        Ok(Self { grading, graded, folder, completes, ungraded })
+
+        // These results are not those of the upload, which is therefore graded on all tests.
+        for one in graded.values_mut().filter(|one| one.counted.is_some()) {
+            one.hash.clear();
+        }
+        Ok(Self { grading, graded, folder, completes, is_unmarked: false, ungraded })
     }
 
     /// Returns the submissions of this grading and of those before it.
@@ -63,8 +72,7 @@ impl Earlier {
     /// Reads the one that a folder of results keeps, if there is one.
     pub(crate) fn kept(out: &Path) -> Result<Option<Self>> {
         let path = out.join(FILE);
-        let Ok(text) = portable::read_text(&path) else { return Ok(None) };
-        serde_json::from_str(&text).map(Some).with_context(|| format!("`{}` is damaged", path.display()))
+        path.exists().then(|| stored::read(&path, 1)).transpose()
     }
 
     /// Returns the earlier grade of a submission, which may be under the name of one of its uploads.
@@ -84,11 +92,7 @@ impl Earlier {
             }
         }
         let regraded = Regraded {
-            tests: new
-                .suites
-                .iter()
-                .flat_map(|(suite, tests)| tests.iter().map(move |worth| format!("{suite} {}", worth.test)))
-                .collect(),
+            tests: new.tests().map(|(suite, test)| format!("{suite} {test}")).collect(),
             version: old.version.clone(),
             hash: old.hash.clone(),
             grading_hash: old.grading_hash.clone(),
@@ -104,18 +108,12 @@ impl Earlier {
         let is_whole = self.grading.missing_in(&new.suites).next().is_none();
         let Some(old) = self.of(new) else {
             if !is_whole {
-                merged.notes.push(
-                    "not in the earlier grading: it has only the tests that were graded now".to_owned(),
-                );
-                merged.doubts.extend(merged.notes.last().cloned());
+                merged.flag("not in the earlier grading: it has only the tests that were graded now");
             }
             return Ok(merged);
         };
         if !is_whole && old.hash != new.hash {
-            merged.notes.push(
-                "its files are not those of the earlier grading, of which its other tests are".to_owned(),
-            );
-            merged.doubts.extend(merged.notes.last().cloned());
+            merged.flag("its files are not those of the earlier grading, of which its other tests are");
         }
         let names: BTreeSet<&str> =
             old.suites.iter().chain(&new.suites).map(|suite| suite.suite.as_str()).collect();
@@ -146,7 +144,7 @@ impl Earlier {
         // Only the run of a whole suite is compared with its author's.
         let before = total(old.tests().map(|(_, record)| without_marks(record).earned));
         if !is_whole && merged.earned() <= before {
-            let claims = old.doubts.iter().filter(|doubt| doubt.starts_with("its author had"));
+            let claims = old.doubts.iter().filter(|doubt| Stored::parse(doubt) == Stored::HomeRun);
             merged.doubts.extend(claims.filter(|doubt| !new.doubts.contains(doubt)).cloned());
         }
         if merged.doubts.is_empty() && self.grading.missing_in(&merged.suites).next().is_some() {
@@ -173,11 +171,6 @@ impl Earlier {
         }
         Ok(())
     }
-}
-
-/// Copies what a folder of results keeps to another one.
-pub(crate) fn take_along(from: &Path, out: &Path) -> Result<()> {
-    Earlier::keep(Earlier::kept(from)?.as_ref(), out)
 }
 
 /// Returns a record that names its handout, by default the one with this hash.

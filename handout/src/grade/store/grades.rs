@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use clap::ValueEnum;
-use format::{Edition, Judgement};
+use format::Judgement;
 use serde::{Deserialize, Serialize};
 
 use crate::grade::intake::origin::{Origin, is_default};
 use crate::grade::review::machine;
+use crate::grade::review::reason::Reason;
 use crate::grade::store::shard::Shard;
 use crate::results::Record;
 
@@ -15,7 +16,7 @@ use crate::results::Record;
 pub(crate) const SCHEMA: u32 = 1;
 
 /// The handout, the tests and the conditions of a grading: the same for all submissions of a log.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Grading {
     pub(crate) record: String,
     pub(crate) schema: u32,
@@ -102,9 +103,9 @@ pub(crate) fn cents(points: f64) -> f64 {
 }
 
 /// The conditions that decide on points, besides the handout. A submission that needs more is stopped.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Conditions {
-    /// The kind of sandbox, in words.
+    /// The kind of sandbox: its name in the options, and its description in a log.
     pub(crate) isolation: String,
     pub(crate) memory_mib: u64,
     /// The time of a suite.
@@ -120,23 +121,6 @@ pub(crate) struct Conditions {
     /// The seed of all tests, unless each has its own.
     #[serde(default)]
     pub(crate) seed: Option<u64>,
-}
-
-impl Conditions {
-    /// Returns each condition with its name, in words.
-    fn words(&self) -> [(&'static str, String); 7] {
-        let or =
-            |limit: Option<u64>, none: &str| limit.map_or_else(|| none.to_owned(), |limit| limit.to_string());
-        [
-            ("the isolation", self.isolation.clone()),
-            ("`--memory`", self.memory_mib.to_string()),
-            ("`--seconds`", self.suite_seconds.to_string()),
-            ("`--compile-seconds`", self.compile_seconds.to_string()),
-            ("`--compile-memory`", or(self.compile_memory_mib, "unknown")),
-            ("`--budget`", or(self.budget_seconds, "none")),
-            ("`--seed`", or(self.seed, "none")),
-        ]
-    }
 }
 
 /// The origin of results in which only some tests were graded again.
@@ -174,8 +158,13 @@ pub(crate) mod cause {
     pub(crate) const TAMPERED: &str = "tampered";
 }
 
-/// The doubt about a submission that only an older download has.
-pub(crate) const LACKING: &str = "a newer download lacks it, but it still counts";
+/// The beginning of the folders of earlier work, within that of their submission.
+pub(crate) const EARLIER: &str = "earlier-";
+
+/// Returns the folder of some earlier work, within `submissions/`.
+pub(crate) fn earlier_folder(name: &str, version: &str) -> String {
+    format!("{name}/{EARLIER}{version:.12}")
+}
 
 /// The work of a submission at an earlier time: a commit or an attempt.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -216,7 +205,7 @@ impl Version {
 }
 
 /// The result of a submission.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Graded {
     pub(crate) record: String,
     pub(crate) name: String,
@@ -249,6 +238,15 @@ pub(crate) struct Graded {
     /// Whether its commits or attempts were searched for these. Older logs have no versions.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) knows_versions: bool,
+    /// The [tests](Grading::fingerprint) that it ran on, if `--since` carried it over from an earlier grading.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) carried: Option<String>,
+    /// The folder of the work that `suites` are about, if that is a replacement or earlier work.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) counted: Option<String>,
+    /// The hash of the upload that `[[replace]]` has set aside.
+    #[serde(skip)]
+    pub(crate) replaced_hash: Option<String>,
 }
 
 /// Points besides those of the tests, such as a late penalty or a bonus.
@@ -286,28 +284,11 @@ impl Worth {
 }
 
 impl Grading {
-    pub(crate) fn new(
-        handout: &Edition,
-        hidden: Option<String>,
-        only: &[String],
-        conditions: Conditions,
-        suites: BTreeMap<String, Vec<Worth>>,
-    ) -> Self {
-        Self {
-            record: "grading".to_owned(),
-            schema: SCHEMA,
-            version: handout.version.clone(),
-            hash: handout.hash.clone(),
-            grading_hash: handout.grading_hash.clone(),
-            hidden,
-            only: only.to_vec(),
-            conditions: Some(conditions),
-            shard: None,
-            suites,
-            shown: Shown::default(),
-            regraded: None,
-            deadline: None,
-        }
+    /// Returns a hash of the tests and their seed.
+    pub(crate) fn fingerprint(&self) -> String {
+        let seed = self.conditions.as_ref().and_then(|conditions| conditions.seed);
+        let tests = serde_json::json!([self.grading_hash, self.hidden, self.suites, seed]);
+        format::hash(tests.to_string().as_bytes())
     }
 
     /// Returns whether students do not have a test.
@@ -326,11 +307,14 @@ impl Grading {
         self.suites.get(suite)?.iter().find(|worth| worth.test == test).map(|worth| worth.points)
     }
 
+    /// Returns the names of all tests, with their suites.
+    pub(crate) fn tests(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)))
+    }
+
     /// Returns the tests that some results lack, with their suites.
     pub(crate) fn missing_in(&self, results: &[SuiteGrade]) -> impl Iterator<Item = (&str, &str)> {
-        let all =
-            self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)));
-        all.filter(|(suite, test)| {
+        self.tests().filter(|(suite, test)| {
             let grades = results.iter().filter(|grade| grade.suite == *suite);
             grades.flat_map(|grade| &grade.tests).all(|record| record.test != *test)
         })
@@ -341,54 +325,35 @@ impl Grading {
         self.suites.values().flatten().any(|worth| worth.hidden)
     }
 
-    /// Returns a difference from an older log that makes results incomparable, in words.
-    pub(crate) fn differs(&self, old: &Self) -> Option<String> {
-        let hidden = |grading: &Self| grading.hidden.clone().unwrap_or_else(|| "none".to_owned());
-        differs("the handout's grading hash", &old.grading_hash, &self.grading_hash)
-            .or_else(|| differs("the hidden tests' hash", &hidden(old), &hidden(self)))
-            .or_else(|| differs("`--tests`", &old.only.join(","), &self.only.join(",")))
-            .or_else(|| {
-                let names = |grading: &Self| grading.suites.keys().cloned().collect::<Vec<_>>().join(",");
-                differs("the suites", &names(old), &names(self))
-            })
-            .or_else(|| {
-                let shard =
-                    |grading: &Self| grading.shard.map_or("none".to_owned(), |shard| shard.to_string());
-                differs("`--shard`", &shard(old), &shard(self))
-            })
-            .or_else(|| {
-                differs("the visibility", &old.shown.options().join(" "), &self.shown.options().join(" "))
-            })
-            .or_else(|| {
-                let [old, new] = [old, self].map(|grading| grading.deadline.as_deref().unwrap_or("none"));
-                // The name of its zone may have been corrected.
-                differs("`--deadline`", old, new).filter(|_| old.split('[').next() != new.split('[').next())
-            })
-            .or_else(|| self.other_conditions(old).into_iter().next())
+    /// Returns the differences from another grading that may change results, in words.
+    pub(crate) fn differences(&self, old: &Self) -> impl Iterator<Item = String> {
+        let changed = old.settings().into_iter().zip(self.settings()).filter(|(old, new)| old != new);
+        changed.map(|((what, old), (_, new))| format!("{what} was `{old}` and is `{new}`"))
     }
 
-    /// Returns any difference from the grading of another part of the class, in words.
-    pub(crate) fn not_the_same(&self, other: &Self) -> Option<String> {
-        let handout = |grading: &Self| format!("{} ({})", grading.version, grading.hash);
-        self.differs(other)
-            .or_else(|| differs("the handout", &handout(other), &handout(self)))
-            .or_else(|| (self != other).then(|| "the tests or their points".to_owned()))
+    /// Returns what all runs on one log must share, each with its name.
+    fn settings(&self) -> [(&'static str, String); 14] {
+        let conditions = self.conditions.clone().unwrap_or_default();
+        let optional = |number: Option<u64>| number.map_or("none".to_owned(), |number| number.to_string());
+        // The name of its zone may have been corrected.
+        let deadline = self.deadline.as_deref().and_then(|deadline| deadline.split('[').next());
+        [
+            ("the handout's grading hash", self.grading_hash.clone()),
+            ("the hidden tests' hash", self.hidden.as_deref().unwrap_or("none").to_owned()),
+            ("`--tests`", self.only.join(",")),
+            ("the suites", Vec::from_iter(self.suites.keys().cloned()).join(",")),
+            ("`--shard`", self.shard.map_or("none".to_owned(), |shard| shard.to_string())),
+            ("the visibility", self.shown.options().join(" ")),
+            ("`--deadline`", deadline.unwrap_or("none").to_owned()),
+            ("the isolation", conditions.isolation),
+            ("`--memory`", conditions.memory_mib.to_string()),
+            ("`--seconds`", conditions.suite_seconds.to_string()),
+            ("`--compile-seconds`", conditions.compile_seconds.to_string()),
+            ("`--compile-memory`", optional(conditions.compile_memory_mib)),
+            ("`--budget`", optional(conditions.budget_seconds)),
+            ("`--seed`", optional(conditions.seed)),
+        ]
     }
-
-    /// Returns the conditions that differ from an older grading, in words: they may be the reason for other points.
-    pub(crate) fn other_conditions(&self, old: &Self) -> Vec<String> {
-        let old = old.conditions.as_ref().map(Conditions::words);
-        let new = self.conditions.iter().flat_map(Conditions::words).enumerate();
-        new.filter_map(|(at, (what, new))| {
-            let old = old.as_ref().map_or("unknown", |old| &old[at].1);
-            differs(what, old, &new)
-        })
-        .collect()
-    }
-}
-
-fn differs(what: &str, old: &str, new: &str) -> Option<String> {
-    (old != new).then(|| format!("{what} was `{old}` and is `{new}`"))
 }
 
 impl SuiteGrade {
@@ -408,21 +373,23 @@ impl SuiteGrade {
 impl Graded {
     /// A submission of which nothing is graded yet. The hash is that of its files.
     pub(crate) fn new(name: &str, hash: String) -> Self {
-        Self {
-            record: "submission".to_owned(),
-            name: name.to_owned(),
-            hash,
-            refused: None,
-            origin: Origin::default(),
-            doubts: Vec::new(),
-            deductions: Vec::new(),
-            awards: Vec::new(),
-            notes: Vec::new(),
-            comments: Vec::new(),
-            suites: Vec::new(),
-            versions: Vec::new(),
-            knows_versions: false,
-        }
+        Self { record: "submission".to_owned(), name: name.to_owned(), hash, ..Self::default() }
+    }
+
+    /// Returns the folder with its traces and sources, within `submissions/`.
+    pub(crate) fn folder(&self) -> &str {
+        self.counted.as_ref().unwrap_or(&self.name)
+    }
+
+    /// Returns the hash of what the student uploaded, even if that is replaced.
+    pub(crate) fn uploaded(&self) -> &String {
+        self.replaced_hash.as_ref().unwrap_or(&self.hash)
+    }
+
+    /// Adds a note that needs a review.
+    pub(crate) fn flag(&mut self, note: &str) {
+        self.notes.push(note.to_owned());
+        self.doubts.push(note.to_owned());
     }
 
     /// The grade of a submission that cannot be read.
@@ -455,22 +422,10 @@ impl Graded {
         total(of_these.map(|(_, record)| record.earned))
     }
 
-    /// Returns whether instructors gave other points than the run.
-    pub(crate) fn is_marked(&self) -> bool {
-        !self.deductions.is_empty()
-            || !self.awards.is_empty()
-            || self
-                .tests()
-                .any(|(_, record)| record.earned_in_run.is_some_and(|earned| earned != record.earned))
-    }
-
     pub(crate) fn earned(&self) -> f64 {
-        total(
-            self.tests()
-                .map(|(_, record)| record.earned)
-                .chain(self.awards.iter().map(|one| one.points))
-                .chain(self.deductions.iter().map(|one| -one.points)),
-        )
+        let awards = self.awards.iter().map(|one| one.points);
+        let deductions = self.deductions.iter().map(|one| -one.points);
+        total([self.tested()].into_iter().chain(awards).chain(deductions))
     }
 
     /// Takes points off, down to 0.
@@ -479,10 +434,9 @@ impl Graded {
         self.deductions.extend((points > 0.0).then(|| Adjustment { points, why: why.to_owned() }));
     }
 
-    /// Returns the points of the tests, for the version that counts.
+    /// Returns the points of the tests.
     pub(crate) fn tested(&self) -> f64 {
-        let latest = total(self.tests().map(|(_, record)| record.earned));
-        self.versions.iter().find(|version| version.counts).map_or(latest, Version::earned)
+        total(self.tests().map(|(_, record)| record.earned))
     }
 
     /// Takes off a share of those points.
@@ -490,43 +444,44 @@ impl Graded {
         self.deduct(cents(self.tested() * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
     }
 
+    pub(crate) fn set_total(&mut self, wanted: f64, why: &str) {
+        let points = total([wanted, -self.earned()]);
+        let adjustments = if points < 0.0 { &mut self.deductions } else { &mut self.awards };
+        let why = format!("the total is set to {}: {why}", cents(wanted));
+        adjustments.push(Adjustment { points: points.abs(), why });
+    }
+
+    /// Returns the deductions and the awards, in words.
+    pub(crate) fn adjustments(&self) -> impl Iterator<Item = String> {
+        let deductions = self.deductions.iter().map(|one| format!("{} points off: {}", one.points, one.why));
+        deductions.chain(self.awards.iter().map(|one| format!("{} points added: {}", one.points, one.why)))
+    }
+
     /// Returns all that reports say about it as a whole.
     pub(crate) fn remarks(&self) -> Vec<String> {
-        let deductions = self.deductions.iter().map(|one| format!("{} points off: {}", one.points, one.why));
         let late = (self.origin.late && self.deductions.is_empty()).then(|| "late".to_owned());
-        let awards = self.awards.iter().map(|one| format!("{} points added: {}", one.points, one.why));
-        let commit = self.origin.commit.as_ref().map(|commit| {
+        let commit = self.origin.commit.as_ref().filter(|_| self.counted.is_none()).map(|commit| {
             let later = if commit.next.is_some() { "; later ones are past the deadline" } else { "" };
             format!("graded at commit {:.12}{later}", commit.id)
         });
-        self.refused
-            .iter()
-            .chain(&self.notes)
-            .cloned()
-            .chain(commit)
-            .chain(late)
-            .chain(deductions)
-            .chain(awards)
-            .collect()
+        let notes = self.refused.iter().chain(&self.notes).cloned();
+        notes.chain(commit).chain(late).chain(self.adjustments()).collect()
     }
 
     /// Returns the reasons for a person to look at it.
-    pub(crate) fn concerns(&self) -> Vec<String> {
+    pub(crate) fn concerns(&self) -> Vec<Reason> {
         let causes = [
             (cause::NO_PROGRAM, "does not compile"),
             (cause::TAMPERED, "its results contradict each other"),
             (cause::NOT_RUN, "ran out of time"),
         ];
-        let found = causes
-            .into_iter()
-            .filter(|(cause, _)| self.tests().any(|(_, record)| record.cause.as_deref() == Some(*cause)));
-        self.refused
-            .iter()
-            .chain(&self.doubts)
-            .cloned()
-            .chain(found.map(|(_, words)| words.to_owned()))
-            .chain(machine::concern(self.tests()))
-            .collect()
+        let found = causes.into_iter().filter(|(cause, _)| self.has_cause(cause)).map(|(_, words)| words);
+        let stored = self.refused.iter().chain(&self.doubts).map(String::as_str);
+        stored.chain(found).map(Reason::inspect).chain(machine::concern(self.tests())).collect()
+    }
+
+    fn has_cause(&self, cause: &str) -> bool {
+        self.tests().any(|(_, record)| record.cause.as_deref() == Some(cause))
     }
 
     /// Returns all tests with their suites.
@@ -538,13 +493,9 @@ impl Graded {
     pub(crate) fn status(&self) -> &'static str {
         if self.refused.is_some() {
             "refused"
-        } else if self
-            .suites
-            .iter()
-            .all(|suite| suite.tests.iter().all(|test| test.cause.as_deref() == Some(cause::NO_PROGRAM)))
-        {
+        } else if self.tests().all(|(_, record)| record.cause.as_deref() == Some(cause::NO_PROGRAM)) {
             "does not compile"
-        } else if self.tests().any(|(_, record)| record.cause.as_deref() == Some(cause::TAMPERED)) {
+        } else if self.has_cause(cause::TAMPERED) {
             "look at it"
         } else {
             "graded"

@@ -14,6 +14,9 @@ use crate::grade::store::grades::{Graded, Grading, SCHEMA};
 /// The file's name, in the folder of results.
 pub(crate) const FILE: &str = "log.jsonl";
 
+/// The report that has the same lines, with the marks applied.
+pub(crate) const RESULTS: &str = "results.jsonl";
+
 /// The kind of line that takes a submission out of the class.
 const WITHDRAWN: &str = "withdrawn";
 
@@ -77,14 +80,14 @@ impl Log {
         if !old.is_empty() {
             if !resume {
                 bail!(
-                    "`{}` has results already; continue with `--resume`, or give another folder with `--out`",
+                    "`{}` has results already; add new uploads with `--resume`, run one student again with `regrade`, or give another `--out`",
                     path.display()
                 );
             }
             let (first, before) = parse(&path, old)?;
-            if let Some(what) = grading.differs(&first) {
+            if let Some(what) = grading.differences(&first).next() {
                 bail!(
-                    "cannot continue `{}`: {what}; give another folder with `--out`, and this one with `--since`",
+                    "cannot continue `{}`: {what}; repeat the options of its first run. To change them, give another folder with `--out`, and this one with `--since`",
                     path.display()
                 );
             }
@@ -200,8 +203,8 @@ mod tests {
                 .to_string()
                 .replace(&*path.to_string_lossy(), "LOG")
         };
-        insta::assert_snapshot!(refusal(&grading(&[]), false), @"`LOG` has results already; continue with `--resume`, or give another folder with `--out`");
-        insta::assert_snapshot!(refusal(&grading(&["t12"]), true), @"cannot continue `LOG`: `--tests` was `` and is `t12`; give another folder with `--out`, and this one with `--since`");
+        insta::assert_snapshot!(refusal(&grading(&[]), false), @"`LOG` has results already; add new uploads with `--resume`, run one student again with `regrade`, or give another `--out`");
+        insta::assert_snapshot!(refusal(&grading(&["t12"]), true), @"cannot continue `LOG`: `--tests` was `` and is `t12`; repeat the options of its first run. To change them, give another folder with `--out`, and this one with `--since`");
         let with = |change: fn(&mut Conditions)| {
             let mut grading = grading(&[]);
             change(grading.conditions.as_mut().unwrap());
@@ -218,7 +221,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         Log::open(dir.path(), &Grading { conditions: None, ..grading(&[]) }, false).unwrap();
         let older = Log::open(dir.path(), &grading(&[]), true).unwrap_err().to_string();
-        assert!(older.contains("the isolation was `unknown` and is `namespaces`"), "{older}");
+        assert!(older.contains("the isolation was `` and is `namespaces`"), "{older}");
         fs::write(&path, "{\"schema\":9}\n").unwrap();
         assert!(super::read(&path).unwrap_err().to_string().ends_with("use a newer version of the program"));
     }

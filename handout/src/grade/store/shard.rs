@@ -5,13 +5,14 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::fs;
 use std::path::Path;
 use std::str::FromStr;
 
-use anyhow::{Context, Error, Result, ensure};
+use anyhow::{Error, Result, ensure};
 use format::hash;
 use serde::{Deserialize, Serialize};
+
+use crate::grade::store::stored;
 
 /// The file with the names of the whole class as a machine saw it, in the folder of its results.
 const CLASS: &str = "class.json";
@@ -58,17 +59,12 @@ impl Shard {
 
 /// Keeps the names of the whole class in a folder of results, so that a submission without a result is noticed.
 pub(crate) fn keep_class<'a>(names: impl Iterator<Item = &'a str>, out: &Path) -> Result<()> {
-    let path = out.join(CLASS);
-    let names: BTreeSet<&str> = names.collect();
-    fs::write(&path, serde_json::to_vec(&names)?)
-        .with_context(|| format!("cannot write `{}`", path.display()))
+    stored::write(&out.join(CLASS), &BTreeSet::from_iter(names))
 }
 
 /// Reads the names that [`keep_class`] has kept.
 pub(crate) fn read_class(out: &Path) -> Result<BTreeSet<String>> {
-    let path = out.join(CLASS);
-    let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
-    serde_json::from_str(&text).with_context(|| format!("`{}` is damaged", path.display()))
+    stored::read(&out.join(CLASS), 1)
 }
 
 #[cfg(test)]

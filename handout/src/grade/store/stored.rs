@@ -1,10 +1,21 @@
-//! Writes the files in which a folder of results remembers its earlier runs.
+//! Reads and writes the files in which a folder of results remembers its earlier runs.
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// Reads a JSON file whose format is at most `schema`.
+pub(crate) fn read<T: DeserializeOwned>(path: &Path, schema: u32) -> Result<T> {
+    let name = path.display();
+    let text = portable::read_text(path).with_context(|| format!("cannot read `{name}`"))?;
+    let is_known = format::newer_schema(&text, schema).is_none();
+    ensure!(is_known, "`{name}` has a newer format; use a newer version of this program");
+    serde_json::from_str(&text).with_context(|| format!("`{name}` is damaged"))
+}
 
 /// Replaces a JSON file in one step, so that an interrupted run leaves the old one.
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<()> {
@@ -12,4 +23,16 @@ pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<()> {
     fs::write(&part, serde_json::to_vec(value)?)
         .and_then(|()| fs::rename(&part, path))
         .with_context(|| format!("cannot write `{}`", path.display()))
+}
+
+/// Replaces a file or a folder by a copy with the same times and permissions. An interrupted run leaves no partial copy there.
+pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
+    let part = to.with_file_name(".copy");
+    let _not_there = fs::remove_dir_all(&part).or_else(|_| fs::remove_file(&part));
+    fs::create_dir_all(to.parent().unwrap_or(to))?;
+    let copied = Command::new("cp").args(["-a", "--reflink=auto", "--"]).args([from, &part]).status()?;
+    ensure!(copied.success(), "cannot copy to `{}`", to.display());
+
+    let _not_there = fs::remove_dir_all(to);
+    Ok(fs::rename(part, to)?)
 }

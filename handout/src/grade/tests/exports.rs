@@ -107,18 +107,11 @@ fn a_kept_scale_ends_when_the_maximum_changes() {
 }
 
 #[test]
-fn an_export_that_lacks_teams_or_times_is_listed() {
-    for (column, cell, points) in [("team", "Red", "40 40"), ("days late", "0", "40 0")] {
-        let roster = format!("id,group,{column}\na,Tue,{cell}\nb,Tue,{}", cell.replace('0', ""));
-        let mut out = Folder::new(&roster, "");
-        out.grade(&[("a.zip", 40)]);
-        for export in ["id,group\na,Tue\nb,Tue".to_owned(), format!("id,{column}\na,\nb,")] {
-            out.roster = export;
-            out.mark().gives("40 0", &format!("lacks the column `{column}`"));
-        }
-        out.roster = roster.replace("team", "Team");
-        out.mark().gives(points, "");
-    }
+fn the_points_that_a_missing_column_costs_are_printed() {
+    let mut out = Folder::new("id,team\na,Red\nb,Red", "");
+    out.grade(&[("a.zip", 40)]);
+    out.roster = "id\na\nb".to_owned();
+    out.mark().changes(&["b: 40 → 0"]);
 }
 
 #[test]
@@ -145,7 +138,8 @@ fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
     }
     out.roster = export("20", "30");
     assert_eq!(out.mark().last_column("gradebook.csv"), ["38", "EX"]);
-    out.paste().gives("20 30", "");
+    out.paste().changes(&[]);
+    out.uncomment().gives("20 30", "").changes(&["A: 38 → 20", "B: EX → 30"]);
 }
 
 #[test]
@@ -157,7 +151,8 @@ fn a_grade_that_is_restored_a_second_time_is_asked_about_again() {
         out.mark().gives("15 30", "");
         out.roster = export("20", "30");
         out.mark().gives("? 30", "its 20 stays");
-        out.paste().gives("15 30", "");
+        out.marks += "[[reviewed]]\nsubmissions = ['a']\n";
+        out.mark().gives("15 30", "").changes(&["A: 20 → 15"]);
         out.roster = export("15", "30");
     }
 }

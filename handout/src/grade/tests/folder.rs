@@ -10,14 +10,17 @@ use crate::grade::intake::Submission;
 use crate::grade::intake::tests::{COURSE, folder, zip};
 use crate::grade::options::{Options, Outcome};
 use crate::grade::report::publish::publish;
+use crate::grade::review::paste;
 use crate::grade::review::questions::Question;
 use crate::grade::roster::Roster;
 use crate::grade::run::facts::Facts;
 use crate::grade::run::one::Task;
 use crate::grade::run::pending::Pending;
+use crate::grade::run::sources;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Worth};
+use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Worth, earlier_folder};
 use crate::grade::store::shard::Shard;
+use crate::grade::{marks, regrade};
 use crate::results::Record;
 
 pub(super) const LATE: &str =
@@ -95,6 +98,9 @@ pub(super) struct Folder {
     pub(super) options: Vec<String>,
     /// The number of times that t02 was fixed.
     pub(super) fixes: u8,
+    /// The points that t02 now gives besides, as on a less busy machine.
+    pub(super) luck: u8,
+    pub(super) printed: Vec<String>,
     pub(super) attention: Vec<Question>,
     pub(super) warnings: Vec<String>,
 }
@@ -108,6 +114,8 @@ impl Folder {
             marks,
             options,
             fixes: 0,
+            luck: 0,
+            printed: Vec::new(),
             attention: Vec::new(),
             warnings: Vec::new(),
         }
@@ -151,9 +159,39 @@ impl Folder {
         let facts = Facts::read(&options).unwrap();
         let intake = facts.intake(&COURSE).unwrap();
         let submissions = facts.submissions(&intake.submissions, &COURSE).unwrap();
-        let pending = Pending::open(&facts, &COURSE, &intake, grading(self.fixes)).unwrap();
-        assert_eq!(pending.grade(&submissions, 2, |_, task| Ok(run(task, self.fixes))).unwrap(), [].into());
+        let pending = Pending::open(&facts, &COURSE, grading(self.fixes)).unwrap();
+        pending.receive(&intake).unwrap();
+        assert_eq!(pending.grade(&submissions, 2, |_, task| self.run(task)).unwrap(), [].into());
         self.publish(facts.roster.as_ref())
+    }
+
+    fn run(&self, task: Task<'_>) -> anyhow::Result<Graded> {
+        let place = task.version.map_or(task.name.to_owned(), |id| earlier_folder(task.name, id));
+        sources::keep(&task.content.tree, &self.path().join("submissions").join(place))?;
+        Ok(run(task, self.fixes + self.luck))
+    }
+
+    /// Grades one student again, as `regrade` does, perhaps on a new upload with some points.
+    pub(super) fn again(&mut self, student: &str, upload: Option<u8>) -> anyhow::Result<&Self> {
+        let mail = upload.map(|points| download(&[("fixed.zip", points)]));
+        let submissions = Vec::from_iter(mail.iter().map(|mail| mail.path().join("fixed.zip")));
+        let options = Options { submissions, since: None, ..self.prepare() };
+        let facts = Facts::read(&options)?;
+        let work = regrade::choose(&facts, &COURSE, student)?.unwrap();
+
+        let pending = Pending::open(&facts, &COURSE, grading(self.fixes))?;
+        pending.again(&work.record, &work.content, &|task| self.run(task))?;
+        if let Some(replaced) = &work.replaces {
+            marks::append(&paste::replace(replaced, &work.record.name), self.path())?;
+            self.marks = self.read("marks.toml");
+        }
+        Ok(self.publish(facts.roster.as_ref()))
+    }
+
+    #[track_caller]
+    pub(super) fn changes(&self, lines: &[&str]) -> &Self {
+        assert_eq!(self.printed, lines);
+        self
     }
 
     pub(super) fn mark(&mut self) -> &Self {
@@ -164,6 +202,7 @@ impl Folder {
     fn publish(&mut self, roster: Option<&Roster>) -> &Self {
         let published = publish(self.dir.path(), roster).unwrap();
         self.attention = published.attention;
+        self.printed = published.changes;
         self.warnings = published.warnings;
         self
     }
@@ -172,6 +211,14 @@ impl Folder {
     pub(super) fn paste(&mut self) -> &Self {
         self.marks
             .extend(self.attention.iter().map(|question| portable::printable(&question.answer).to_string()));
+        self.mark()
+    }
+
+    /// Applies the alternatives that the questions offer as comments.
+    pub(super) fn uncomment(&mut self) -> &Self {
+        for (_, table) in self.attention.iter().filter_map(|one| one.answer.split_once("If uncommented:")) {
+            self.marks += &format!("#{}", table.replace("\n# ", "\n"));
+        }
         self.mark()
     }
 

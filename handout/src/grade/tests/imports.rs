@@ -83,7 +83,7 @@ fn feedback_has_the_points_of_the_gradebook() {
     let text = out.grade(&[("a_1_5_a.zip", 20), ("b_2_6_a.zip", 30)]).read("submissions/a_1/feedback.txt");
     insta::assert_snapshot!(text.split("\n\n").next().unwrap(), @"
     a_1: 75 of 100 points
-    Your team's latest upload counts, and this feedback is about it: b_2
+    Another upload counts instead of this one: b_2
     The points below are on the scale of the tests, where that is 30 of 40.
     ");
 }

@@ -43,9 +43,9 @@ fn a_time_has_to_be_filled_in() {
     out.grade(&[("ax_LATE_1_5_a.zip", 40), ("bx_LATE_2_6_a.zip", 20)]).gives("36? 18?", "unknown time");
     let page = out.read("index.html");
     for text in [
-        "Needs a person: 2 students",
+        "Flagged for review: 2 students",
         "ax_1/index.html\">A, X</a>; <a",
-        "<pre>[[submitted]]\nsubmission = &quot;ax_1&quot;",
+        "\n[[submitted]]\nsubmission = &quot;ax_1&quot;",
         "<th>points of 100",
         "<tr><td>A, X<td class=n>90<",
     ] {
@@ -57,15 +57,15 @@ fn a_time_has_to_be_filled_in() {
 }
 
 #[test]
-fn the_lines_name_possible_teammates_and_prefer_a_file_that_was_added_by_hand() {
+fn the_lines_mention_possible_teammates_and_prefer_a_file_that_was_added_by_hand() {
     let mut out = Folder::new("id,team\nbo,Red\ncy,", "");
     let answer = &out.grade(&[("ada.zip", 30)]).attention[0].answer;
-    assert!(answer.contains("a team but no submission: [\"bo\"]"), "{answer}");
+    assert!(answer.contains("add the remaining teammates"), "{answer}");
 
     let mut out = Folder::new(format!("{CANVAS}\nA,1,ada,X"), "");
     out.grade(&[("a_1_5_a.zip", 20)]);
     out.grade(&[("ada.zip", 30)]).gives("?", "several submissions");
-    out.paste().gives("30 ", "");
+    out.paste().gives("30", "");
 }
 
 #[test]
@@ -74,10 +74,10 @@ fn a_team_keeps_the_upload_of_a_member_who_leaves() {
     let mut out = Folder::new("login,team\nada,Red\nbo,Red\ncy,Red", "");
     out.grade(&[(&upload("bo", 10), 20), (&upload("ada", 12), 40)]).gives("40 40 40", "");
     out.roster = out.roster.replace("ada,Red\n", "");
-    for _ in 0..2 {
-        out.mark().gives("20? 20? 40?", "ada gave 40 points until a teammate left");
-    }
-    out.paste().gives("40 40 20?", "it counts for no student");
+    out.mark().gives("20 20 40?", "not in the roster").changes(&["bo: 40 → 20", "cy: 40 → 20"]);
+    out.paste().gives("20 20 40?", "not in the roster");
+    out.marks += "[[team]]\nsubmission = 'ada'\nmembers = ['bo', 'cy']\n";
+    out.mark().gives("40 40 20?", "it counts for no student");
     out.paste().gives("40 40 ", "");
 }
 

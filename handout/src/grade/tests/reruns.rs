@@ -21,13 +21,13 @@ fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
     let feedback = out.read("submissions/a/feedback.txt");
     let grounds = "2 days late (20 %); submitted 2026-02-12 12:00:00 +01:00, due 2026-02-10 18:00:00 +01:00";
     assert!(feedback.contains(grounds), "{feedback}");
-    out.grade(&attempts).gives("30?", "earlier work earns more");
+    out.grade(&attempts).gives("30", "");
     out.paste().gives("30", "");
-    out.regrade().with("--tests=t02").grade(&attempts).gives("31?", "earlier work earns more");
+    out.regrade().with("--tests=t02").grade(&attempts).gives("31", "");
     let reviewed = out.marks.clone();
     for (mark, points, reason) in [
         ("[[deduct]]\nsubmissions = ['a']\npercent = 10\nwhy = ''", "27", ""),
-        ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40?", "earlier work earns more"),
+        ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40", ""),
         ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20?", "earlier work earns more: 30 against 20"),
         ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-10T13:00:00", "20?", "30 against 20"),
         ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00", "16?", "the late upload counts"),
@@ -66,25 +66,23 @@ fn a_review_answers_only_the_questions_that_were_asked() {
 }
 
 #[test]
-fn a_submission_that_a_newer_download_lacks_is_listed() {
-    let mut out = Folder::new("SID\n1\n2", "");
-    out.grade_path(gradescope(&[(&[1, 2], 40)]).path()).gives("40 40", "");
-    out.grade_path(gradescope(&[(&[1], 40)]).path());
-    out.mark().gives("40? 40?", "a newer download lacks it");
-    let (_, withdrawal) = out.attention[0].answer.split_once("withdrawn:").unwrap();
-    out.marks = withdrawal.replace("# ", "");
-    out.mark().gives("40 0 ", "");
-
+fn a_submission_that_another_download_lacks_keeps_its_points() {
     let uploads = [("a.zip", 10), ("b.zip", 20), ("c.zip", 30), ("d.zip", 40)];
     let mut out = Folder::new("id\na\nb\nc\nd", "");
     out.grade(&uploads[..3]);
     out.grade(&uploads[3..]).gives("10 20 30 40", "");
-    out.grade(&uploads[..2]).gives("10 20 30? 40", "a newer download lacks it");
-    out.grade(&uploads).gives("10 20 30 40", "");
+    out.grade(&uploads[..2]).gives("10 20 30 40", "");
+
     let mut new = out.regrade();
-    new.grade(&uploads[1..]).gives("? 21 31 40", "only the earlier grading has a");
-    new.regrade().grade(&uploads[1..]).gives("? 22 32 40", "only the earlier grading has a");
-    new.paste().gives("0 21 31 40", "");
+    new.grade(&uploads[1..]).gives("10 21 31 40", "on the earlier tests: a;");
+    new.regrade().grade(&uploads[1..]).gives("10 22 32 40", "on the earlier tests: a;");
+    new.paste().gives("10 21 31 40", "");
+
+    fs::remove_file(out.path().join("log.jsonl")).unwrap();
+    let mut new = out.regrade();
+    new.grade(&uploads[1..]);
+    new.paste().gives("? 21 31 40", "only the earlier grading has a");
+    new.uncomment().gives("0 21 31 40", "");
 }
 
 #[test]
@@ -152,29 +150,25 @@ fn an_older_folder_has_its_ungraded_entries_in_the_class_page() {
 }
 
 #[test]
-fn a_regrade_asks_about_options_and_doubts_that_it_would_lose() {
+fn a_regrade_names_the_options_and_keeps_the_doubts_that_it_would_lose() {
     let seed =
         r#""conditions":{"isolation":"","memory_mib":1,"suite_seconds":1,"compile_seconds":1,"seed":7},"#;
-    for (before, field, tests, points, reason) in [
-        (r#""test":"t01""#, r#""hidden":true,"#, None, "40", "`--hidden` may be missing"),
-        (r#""schema""#, r#""hidden":"1f","#, Some("--tests=t02"), "40", "`--hidden` may be missing"),
-        (r#""schema""#, seed, None, "40", "`--seed` may be missing"),
-        (r#""part2":"#, r#""part9":[],"#, None, "40", "`--suites` may be missing"),
-        (
-            r#""name":"a""#,
-            r#""doubts":["its author had more"],"#,
-            Some("--tests=t02"),
-            "40?",
-            "its author had",
-        ),
+    for (before, field, tests, text) in [
+        (r#""schema""#, r#""hidden":"1f","#, Some("--tests=t02"), "hash was `1f` and is `none`"),
+        (r#""schema""#, seed, None, "`--seed` was `7` and is `none`"),
+        (r#""part2":"#, r#""part9":[],"#, None, "`part2,part9` and is `part2`"),
+        (r#""name":"a""#, r#""doubts":["its author had more"],"#, Some("--tests=t02"), "<br>its author had"),
     ] {
         let mut old = Folder::new("id\na", "");
-        let results = old.grade(&[("a.zip", 40)]).read("results.jsonl");
-        fs::write(old.path().join("results.jsonl"), results.replacen(before, &format!("{field}{before}"), 1))
-            .unwrap();
+        old.grade(&[("a.zip", 40)]);
+        for file in ["results.jsonl", "log.jsonl"] {
+            fs::write(old.path().join(file), old.read(file).replacen(before, &format!("{field}{before}"), 1))
+                .unwrap();
+        }
+
         let mut new = old.regrade();
         new.options.extend(tests.map(str::to_owned));
-        new.grade(&[("a.zip", 40)]).gives(points, reason);
+        assert!(new.grade(&[("a.zip", 40)]).read("index.html").contains(text), "{text}");
     }
 }
 
@@ -186,14 +180,13 @@ fn a_new_upload_after_a_withdrawal_is_listed() {
 }
 
 #[test]
-fn an_outdated_download_is_listed() {
+fn the_points_that_an_outdated_download_costs_are_printed() {
     for (older, newer) in [("a.zip", "a.zip"), (PUNCTUAL, "a.zip"), (PUNCTUAL, TWO_DAYS_LATE)] {
         let mut out = Folder::new("login\na", "");
         out.grade(&[(older, 20)]);
         out.grade(&[(newer, 30)]).gives("30", "");
-        out.regrade().with("--tests=t02").grade(&[(older, 20)]).gives("21?", "out of date");
-        out.grade(&[(older, 20)]).gives("20?", "out of date");
-        out.regrade().grade(&[(older, 20)]).gives("21?", "out of date");
+        out.regrade().with("--tests=t02").grade(&[(older, 20)]).changes(&["a: 30 → 21"]);
+        out.grade(&[(older, 20)]).changes(&["a: 30 → 20"]);
     }
 }
 
@@ -225,19 +218,15 @@ fn an_older_log_does_not_rule_out_earlier_work() {
     fs::write(out.path().join("log.jsonl"), log.replace("versions", "unknown")).unwrap();
     out.marks += LATE;
     out.mark().gives("16?", "run `grade` again");
-    out.grade(&attempts).gives("30?", "earlier work earns more");
+    out.grade(&attempts).gives("30", "");
 }
 
 #[test]
-fn a_rewritten_history_is_listed() {
-    for (script, points, reason) in [
-        ("work 09 30; note 10 README.md; work 10 35", "35", ""),
-        ("work 12 30", "24?", "its history no longer has"),
-        ("work 20 30", "10?", "its history no longer has"),
-    ] {
+fn the_points_that_a_rewritten_history_costs_are_printed() {
+    for (script, change) in [("work 12 30", "ada: 30 → 24"), ("work 20 30", "ada: 30 → 10")] {
         let mut out = Folder::new("login\nada", LATE).with("--deadline=2026-02-14 18:00");
         out.grade_path(clones("work 09 30; note 10 README.md").path()).gives("30", "");
-        out.grade_path(clones(script).path()).gives(points, reason);
+        out.grade_path(clones(script).path()).changes(&[change]);
     }
 }
 
@@ -309,21 +298,18 @@ fn an_ungraded_attempt_that_a_newer_download_lacks_is_listed() {
 #[test]
 fn the_best_version_is_the_one_that_earns_most_after_deductions() {
     let marks = format!("{LATE}[[deduct]]\nsubmissions = ['a']\npercent = 50\nwhy = ''");
-    Folder::new("login\na", marks).grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, 40)]).gives("15?", "earlier work");
+    Folder::new("login\na", marks).grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, 40)]).gives("15", "");
 }
 
 #[test]
-fn an_award_that_made_up_for_earlier_work_is_listed_after_an_extension() {
+fn the_offered_total_makes_up_for_earlier_work_only_once() {
     let mut out = Folder::new("login\na", LATE);
     out.grade(&[(PUNCTUAL, 30)]);
     out.grade(&[(TWO_DAYS_LATE, 30)]).gives("24?", "30 against 24");
-    out.marks += "[[award]]\nsubmissions = ['a']\npoints = 6\nwhy = ''\n";
+    out.uncomment().changes(&["a: 24 → 30"]);
     out.paste().gives("30", "");
     out.marks += "[[extension]]\nsubmissions = ['a']\n";
-    for _ in 0..2 {
-        out.mark().gives("36?", "that difference has changed");
-    }
-    out.paste().gives("36", "");
+    out.mark().gives("30", "");
 }
 
 #[test]
@@ -343,10 +329,8 @@ fn a_damaged_upload_does_not_replace_its_replacement_in_silence() {
     out.grade(&[(PUNCTUAL, 0)]);
     out.paste().gives("0", "");
     out.grade(&[("a.zip", 30)]).gives("30", "");
-    out.regrade().with("--tests=t02").grade(&[(PUNCTUAL, 0)]).gives("0?", "with 30 points");
-    for _ in 0..2 {
-        out.grade(&[(PUNCTUAL, 0)]).gives("0?", "with 30 points");
-    }
+    out.regrade().with("--tests=t02").grade(&[(PUNCTUAL, 0)]).changes(&["a: 30 → 0"]);
+    out.grade(&[(PUNCTUAL, 0)]).changes(&["a: 30 → 0"]);
 }
 
 #[test]
@@ -404,7 +388,7 @@ fn a_merge_keeps_what_the_class_and_the_shards_knew() {
     let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
     let outdated = shards.each_mut().map(|shard| shard.grade_path(first.path()).path().to_owned());
     merge(&outdated, class.path(), true, &Default::default()).unwrap();
-    class.mark().gives("40? 0?", "out of date");
+    class.mark().gives("40 0?", "b is no longer among");
 }
 
 #[test]

@@ -150,10 +150,10 @@ fn a_review_ends_with_its_upload() {
     let uploads = [("a_1_5_a.zip", 30), ("b_2_6_a.zip", 0), ("b_2_7_a.zip", 0)];
     out.grade(&uploads[..1]).gives("30 0", "");
     out.marks += review;
-    out.grade(&uploads[..2]).gives("30 0?", "has changed since its review");
+    out.grade(&uploads[..2]).gives("30 0?", "RAR archives");
     out.marks += review;
     out.grade(&uploads[..2]).gives("30 0", "");
-    out.grade(&uploads).gives("30 0?", "has changed since its review");
+    out.grade(&uploads).gives("30 0?", "RAR archives");
 }
 
 #[test]
@@ -244,5 +244,5 @@ fn the_same_files_do_not_become_late_in_silence() {
     let mut out = Folder::new("id,submitted\na,2026-02-10 12:00", LATE);
     out.grade(&[("a.zip", 40)]).gives("40", "");
     out.roster = out.roster.replace("-10", "-12");
-    out.grade(&[("a.zip", 40)]).gives("32?", "40 against 32");
+    out.grade(&[("a.zip", 40)]).changes(&["a: 40 → 32"]);
 }

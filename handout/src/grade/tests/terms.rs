@@ -1,4 +1,5 @@
-//! Random terms. After each run, every student has the points of a single grading with the same facts, or is listed.
+//! Random terms. After each run, every student has the points of a single grading with the same facts, or is listed. The reports agree, and
+//! each changed grade was printed.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,11 +9,9 @@ use jiff::ToSpan;
 
 use super::folder::{Folder, LATE};
 use super::repositories::clones;
-use super::{Dice, Term};
+use super::{Dice, Term, laws};
 use crate::grade::Platform;
 use crate::grade::intake::tests::zip;
-use crate::grade::review::questions::asks_to_resume;
-use crate::grade::store::grades::LACKING;
 
 const STEPS: usize = 10;
 
@@ -34,6 +33,8 @@ struct Instructor {
     typed: BTreeMap<usize, String>,
     /// The doubts that were reviewed, by row.
     reviewed: BTreeMap<usize, String>,
+    /// The rows whose upload only an older download has. The folder keeps it, and a single grading has never seen it.
+    withdrawn: Vec<usize>,
     steps: Vec<&'static str>,
 }
 
@@ -49,6 +50,7 @@ impl Instructor {
             grades: out.last_column("gradebook.csv"),
             typed: BTreeMap::new(),
             reviewed: BTreeMap::new(),
+            withdrawn: Vec::new(),
             steps: Vec::new(),
             out,
         }
@@ -64,22 +66,23 @@ impl Instructor {
         self.out.marks += mark;
     }
 
-    /// Pastes the reviews of all listed students, unless one of them would choose other points than a single grading gives.
+    /// Pastes the offered reviews, and checks that they do what they say.
     fn review(&mut self) {
-        let questions = &self.out.attention;
-        if questions
-            .iter()
-            .any(|question| question.text.contains(LACKING) || question.text.split("; ").any(asks_to_resume))
+        for (effect, allowed) in
+            [("# Clears the flag", &[][..]), ("# Gives 0 points", &[": no grade → ", ": 0 → "])]
         {
-            return;
-        }
-        for question in questions.iter().filter(|question| question.answer.starts_with("[[reviewed]]")) {
-            if !question.text.contains("notes.txt") {
-                self.out.marks += &question.answer;
+            for question in self.out.attention.iter().filter(|question| question.answer.starts_with(effect)) {
+                if !question.text.contains("notes.txt") {
+                    self.out.marks += &question.answer;
+                }
+                for row in &question.students {
+                    *self.reviewed.entry(*row).or_default() += &question.text;
+                }
             }
-            for row in &question.students {
-                *self.reviewed.entry(*row).or_default() += &question.text;
-            }
+
+            let printed = &self.out.mark().printed;
+            let is_allowed = |line: &String| allowed.iter().any(|change| line.contains(change));
+            assert!(printed.iter().all(is_allowed), "{effect}: {printed:?}");
         }
     }
 
@@ -89,6 +92,7 @@ impl Instructor {
             self.steps.push("review");
             self.review();
         }
+        let before = self.out.last_column("gradebook.csv");
         let event = self.dice.pick(&["import", "type", "extension", "award"]);
         match event {
             "import" => self.grades = self.out.last_column("gradebook.csv"),
@@ -104,7 +108,7 @@ impl Instructor {
             self.steps.push("export");
             self.export();
         }
-        let commands = ["resume", "resume", "regrade", "regrade t02", "mark", "mark", "mark"];
+        let commands = ["resume", "resume", "regrade", "regrade t02", "mark", "mark", "one student"];
         let command = self.dice.pick(if is_new { &commands[..4] } else { &commands });
         self.steps.extend([event, command]);
         if command.starts_with("regrade") {
@@ -114,9 +118,18 @@ impl Instructor {
         }
         if command == "mark" {
             self.out.mark();
+        } else if command == "one student" {
+            if let Err(error) = self.out.again(login, None) {
+                assert!(error.to_string().contains("give an upload"), "{error:#}");
+                self.out.mark();
+            }
         } else {
             self.out.grade_path(download);
         }
+
+        let after = self.out.last_column("gradebook.csv");
+        laws::reports_agree(self.out.path(), &after);
+        laws::changes_are_printed(self.out.path(), &before, &after, &self.out.printed);
     }
 
     /// Compares the results with those of a single grading, and returns the number of students that only the term lists.
@@ -141,7 +154,7 @@ impl Instructor {
         for (row, grade) in grades.iter().enumerate() {
             if let Some(typed) = self.typed.get(&row) {
                 assert_eq!(grade, typed, "row {row} of {context}");
-            } else if doubts[row].is_empty() {
+            } else if doubts[row].is_empty() && !self.withdrawn.contains(&row) {
                 let reviewed = self.reviewed.get(&row).map_or("", String::as_str);
                 assert!(
                     true_doubts[row].split("; ").all(|doubt| reviewed.contains(doubt)),
@@ -153,6 +166,11 @@ impl Instructor {
         }
         (0..grades.len()).filter(|row| !doubts[*row].is_empty() && true_doubts[*row].is_empty()).count()
     }
+}
+
+/// Returns for each row whether the download has its upload.
+fn has_upload(term: &Term) -> Vec<bool> {
+    term.parties.iter().flat_map(|party| party.members.iter().map(|_| party.upload.is_some())).collect()
 }
 
 fn seeds() -> std::ops::Range<usize> {
@@ -184,10 +202,16 @@ fn a_term_on_any_platform_ends_like_a_single_grading() {
             for _ in 0..STEPS {
                 let is_new = term.dice.one_in(3);
                 if is_new {
+                    let had_upload = has_upload(&term);
                     for party in term.parties.iter_mut().filter(|_| term.dice.one_in(6)) {
                         let at = party.upload.as_ref().map_or(&term.due, |(at, _)| at) + 5.hours();
                         party.upload = (!term.dice.one_in(4)).then(|| (at, term.dice.pick(&[3, 25, 35])));
                     }
+                    let lost = had_upload.iter().zip(has_upload(&term)).map(|(had, has)| *had && !has);
+                    instructor
+                        .withdrawn
+                        .extend(lost.enumerate().filter(|(_, lost)| *lost).map(|(row, _)| row));
+                    instructor.withdrawn.retain(|row| !has_upload(&term)[*row]);
                     (download, instructor.roster) = (save(&term, downloads.path()), roster(&term));
                 }
                 let login = term.parties[1 + term.dice.below(4)].members[0].login();

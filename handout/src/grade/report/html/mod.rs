@@ -4,16 +4,17 @@ mod people;
 mod submission;
 
 use std::fmt::Write;
+use std::path::Path;
 
 use format::Judgement;
-use portable::titles::{title, with_titles};
+use portable::titles::with_titles;
 
 use crate::console::count;
 use crate::grade::report::cluster::{self, Cluster};
 use crate::grade::review::questions::Question;
 use crate::grade::review::student::Student;
 use crate::grade::store::class::{Alike, Class};
-use crate::grade::store::grades::{Graded, cause};
+use crate::grade::store::grades::{Graded, Grading, Regraded, cause};
 use crate::results::Record;
 
 pub(super) use submission::page as submission;
@@ -43,6 +44,7 @@ pub(super) fn page(
     students: &[Student],
     attention: &[Question],
     scale: Option<f64>,
+    out: &Path,
 ) -> String {
     let mut page =
         String::from("<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Grades</title>\n");
@@ -50,53 +52,41 @@ pub(super) fn page(
         0 => String::new(),
         number => count(number, "student") + ", ",
     };
-    let _never_fails = writeln!(
-        page,
-        "<style>{STYLE}</style>\n<h1>{enrolled}{}</h1>",
-        count(class.graded.len(), "submission")
-    );
-    let grading = &class.grading;
-    let _never_fails = writeln!(
-        page,
-        "<p>Graded with handout {} ({}), {} points{}{}.</p>",
-        escaped(&grading.version),
-        escaped(grading.hash.get(..12).unwrap_or(&grading.hash)),
-        class.points(),
-        if grading.hides() {
-            format!(
-                ", {} in tests that students have and {} in hidden ones",
-                grading.points_in(false),
-                grading.points_in(true)
-            )
-        } else {
-            String::new()
-        },
-        if grading.only.is_empty() {
-            String::new()
-        } else {
-            format!(", only tests with {}", escaped(&grading.only.join(", ")))
-        },
-    );
-    if let Some(regraded) = &grading.regraded {
-        let _never_fails = writeln!(
-            page,
-            "<p>Graded again: {}. All other results are those of handout {} ({}).</p>",
-            escaped(&regraded.tests.join(", ")),
-            escaped(&regraded.version),
-            escaped(regraded.hash.get(..12).unwrap_or(&regraded.hash)),
-        );
-    }
+    let size = count(class.graded.len(), "submission");
+    page += &format!("<style>{STYLE}</style>\n<h1>{enrolled}{size}</h1>\n");
+    page.extend(conditions(class).iter().map(|text| format!("<p>{}.</p>\n", escaped(text))));
+
     people::questions(&mut page, attention, students);
     distribution(&mut page, class);
-    groups(&mut page, class);
+    groups(&mut page, class, out);
     tests(&mut page, class);
-    changes(&mut page, class);
     equal(&mut page, class);
     alike(&mut page, class);
     people::table(&mut page, students, class.points(), scale);
     submissions(&mut page, class);
     page.push_str("</html>\n");
     page
+}
+
+/// Returns sentences about the tests that the class was graded on.
+fn conditions(class: &Class) -> Vec<String> {
+    let grading = &class.grading;
+    let all = class.points();
+    let mut first = format!("Graded with handout {} ({:.12}), {all} points", grading.version, grading.hash);
+    if grading.hides() {
+        let [public, hidden] = [false, true].map(|hidden| grading.points_in(hidden));
+        first += &format!(", {public} in tests that students have and {hidden} in hidden ones");
+    }
+    if !grading.only.is_empty() {
+        first += &format!(", only tests with {}", grading.only.join(", "));
+    }
+
+    let regraded = grading.regraded.iter().map(|Regraded { tests, version, hash, .. }| {
+        let tests = tests.join(", ");
+        format!("Graded again: {tests}. All other results are those of handout {version} ({hash:.12})")
+    });
+    let differences = class.differences().map(|other| format!("Since the earlier grading, {other}"));
+    [first].into_iter().chain(regraded).chain(differences).collect()
 }
 
 /// Draws the distribution of points, in ten bars.
@@ -120,45 +110,25 @@ fn distribution(page: &mut String, class: &Class) {
     page.push_str("</svg>\n");
 }
 
-fn groups(page: &mut String, class: &Class) {
+fn groups(page: &mut String, class: &Class, out: &Path) {
     page.push_str("<h2>Failures, the same ones together</h2>\n");
     let clusters = cluster::clusters(class);
     if clusters.is_empty() {
         page.push_str("<p>None.</p>\n");
     }
     for cluster in &clusters {
-        let Cluster { tests, cause, detector, members, exemplar: (graded, record), .. } = cluster;
-        let sharing = if members.len() == 1 {
-            "1 submission".to_owned()
-        } else {
-            format!("{} submissions share this one", members.len())
-        };
-        let several = if tests.len() == 1 {
-            String::new()
-        } else {
-            let names: Vec<String> = tests
-                .iter()
-                .map(|(suite, test)| {
-                    escaped(&if *suite == cluster.suite {
-                        (*test).to_owned()
-                    } else {
-                        format!("{suite} {test}")
-                    })
-                })
-                .collect();
-            format!("<p>In {}</p>\n", names.join(", "))
-        };
-        let detector = detector.map(|name| format!(", {}", escaped(&title(name)))).unwrap_or_default();
+        let Cluster { tests, members, exemplar: (graded, record), .. } = cluster;
+        let tests =
+            Vec::from_iter(tests.iter().map(|(suite, test)| escaped(&format!("{suite} {test}")))).join(", ");
         let _never_fails = writeln!(
             page,
-            "<details><summary>{sharing}: {}, {}{detector}</summary>\n<p>{}</p>\n{several}<p>Shortest: {}{}</p>\n{}<pre>{}</pre>\n\
+            "<details><summary>{}</summary>\n<p>{}</p>\n<p>In {tests}</p>\n<p>Shortest: {}{}</p>\n{}<pre>{}</pre>\n\
              <p>To comment on it: <code>cluster = \"{}\"</code> in <code>marks.toml</code></p></details>",
-            escaped(&cluster.tests_in_words()),
-            escaped(cause),
+            people::message(&cluster.heading()),
             members.iter().map(|name| submission_link(name)).collect::<Vec<_>>().join(", "),
             submission_link(&graded.name),
             trace_links(&folder(graded), record),
-            remarks(record) + &replay(graded, record),
+            remarks(record) + &replay(graded, record, out),
             escaped(&said(record)),
             cluster.id,
         );
@@ -178,23 +148,17 @@ fn remarks(record: &Record) -> String {
     text
 }
 
-/// Returns the command that replays a failure's trace. Names of submissions and traces have no quotes in them.
-fn replay(graded: &Graded, record: &Record) -> String {
-    let command = record
-        .trace
-        .as_ref()
-        .map(|trace| format!("cargo handout replay 'submissions/{}/{trace}'", graded.name));
-    let advice = "with <code>--out</code> as you graded";
-    command
-        .map(|command| {
-            format!("<p>Replay it in the sandbox, {advice}: <code>{}</code></p>\n", escaped(&command))
-        })
-        .unwrap_or_default()
+/// Returns the command that replays a failure's trace, from any directory.
+fn replay(graded: &Graded, record: &Record, out: &Path) -> String {
+    let Some(trace) = &record.trace else { return String::new() };
+    let path = format!("{}/submissions/{}/{trace}", out.display(), graded.folder());
+    let command = format!("cargo handout replay '{}'", path.replace('\'', r"'\''"));
+    format!("<p>Replay it in the sandbox: <code>{}</code></p>\n", escaped(&command))
 }
 
 /// Returns the folder of a submission, relative to the page of the class.
 fn folder(graded: &Graded) -> String {
-    format!("submissions/{}/", address(&graded.name))
+    format!("submissions/{}/", address(graded.folder()))
 }
 
 /// Returns the name of a submission, with a link to its page.
@@ -253,29 +217,6 @@ fn ran(record: &Record) -> bool {
     !matches!(record.cause.as_deref(), Some(cause::REFUSED | cause::NO_PROGRAM | cause::TAMPERED))
 }
 
-fn changes(page: &mut String, class: &Class) {
-    let Some(earlier) = &class.earlier else { return };
-    let _never_fails = writeln!(page, "<h2>Changes since version {}</h2>", escaped(&earlier.grading.version));
-    let others = class.grading.other_conditions(&earlier.grading);
-    if !others.is_empty() {
-        let _never_fails =
-            writeln!(page, "<p>It was graded in another way: {}.</p>", escaped(&others.join("; ")));
-    }
-    page.push_str("<table><tr><th>submission<th>test<th>before<th>after</tr>\n");
-    for change in class.changes() {
-        let _never_fails = writeln!(
-            page,
-            "<tr><td>{}<td>{} {}<td class=n>{}<td class=n>{}</tr>",
-            escaped(change.name),
-            escaped(change.suite),
-            escaped(change.test),
-            change.before,
-            change.after
-        );
-    }
-    page.push_str("</table>\n");
-}
-
 fn equal(page: &mut String, class: &Class) {
     let equal = class.equal();
     if !equal.is_empty() {
@@ -319,9 +260,16 @@ fn outcome(record: &Record) -> (&'static str, &str) {
     }
 }
 
+/// Returns the points of a submission, with the part of hidden tests.
+fn points(graded: &Graded, grading: &Grading) -> String {
+    let [public, hidden] = [false, true].map(|hidden| graded.earned_in(grading, hidden));
+    let parts = if grading.hides() { format!(" ({public} + {hidden} hidden)") } else { String::new() };
+    format!("{}{parts}", graded.earned())
+}
+
 fn submissions(page: &mut String, class: &Class) {
     page.push_str(
-        "<h2>Submissions</h2>\n<table><tr><th>submission<th>points<th>status<th>tests<th>notes</tr>\n",
+        "<h2>Submissions</h2>\n<table><tr><th>submission<th>test points<th>status<th>tests<th>notes</tr>\n",
     );
     for graded in &class.graded {
         let mut cells = String::new();
@@ -342,12 +290,7 @@ fn submissions(page: &mut String, class: &Class) {
                 escaped(short),
             );
         }
-        let points = if class.grading.hides() {
-            let of = |hidden| graded.earned_in(&class.grading, hidden);
-            format!("{} ({} + {} hidden)", graded.earned(), of(false), of(true))
-        } else {
-            graded.earned().to_string()
-        };
+        let points = points(graded, &class.grading);
         let notes = graded.remarks();
         let _never_fails = writeln!(
             page,

@@ -10,7 +10,7 @@ use crate::grade::review::student::Student;
 use crate::grade::store::grades::cents;
 
 /// Escapes a message, and sets its parts between backticks as code.
-fn message(text: &str) -> String {
+pub(super) fn message(text: &str) -> String {
     let text = escaped(text);
     if text.matches('`').count() % 2 == 1 {
         return text;
@@ -42,7 +42,7 @@ pub(super) fn questions(page: &mut String, questions: &[Question], students: &[S
         _ => format!("{} and {}", count(listed, "student"), count(others, "other question")),
     };
     let advice = message("Once you have checked a case, add its lines to `marks.toml` and run `mark`.");
-    let _never_fails = writeln!(page, "<h2>Needs a person: {heading}</h2>\n<p>{advice}</p>\n<ul>");
+    let _never_fails = writeln!(page, "<h2>Flagged for review: {heading}</h2>\n<p>{advice}</p>\n<ul>");
     for question in questions {
         let names = Vec::from_iter(question.students.iter().map(|at| name(&students[*at]))).join("; ");
         let _never_fails = if names.is_empty() {
@@ -63,13 +63,10 @@ pub(super) fn table(page: &mut String, students: &[Student], all: f64, scale: Op
     if students.is_empty() {
         return;
     }
-    let scaled = |points: f64| cents(points * scale.unwrap_or(1.0)).to_string();
-    let [_, _, _, grounds @ ..] = Student::HEADINGS;
-    let _never_fails = writeln!(
-        page,
-        "<h2>Students</h2>\n<table><tr><th>student<th>points of {}<th>submission<th>{}</tr>",
-        scaled(all),
-        grounds.join("<th>")
+    let most = cents(all * scale.unwrap_or(1.0));
+    let grounds = "identified by<th>team<th>time<th>deadline<th>flagged for review";
+    *page += &format!(
+        "<h2>Students</h2>\n<table><tr><th>student<th>points of {most}<th>submission<th>{grounds}</tr>\n"
     );
     for student in students {
         let [_, _, _, grounds @ ..] = student.cells().map(|cell| message(&cell));
@@ -77,7 +74,7 @@ pub(super) fn table(page: &mut String, students: &[Student], all: f64, scale: Op
             page,
             "<tr><td>{}<td class=n>{}<td>{}<td>{}</tr>",
             escaped(&student.name),
-            student.points.map_or("unchanged".to_owned(), scaled),
+            escaped(student.grade.as_deref().unwrap_or("no grade")),
             student.submission.as_deref().map_or("no submission".to_owned(), submission_link),
             grounds.join("<td>")
         );

@@ -1,35 +1,22 @@
 //! The page of one submission, for office hours.
 
 use std::fmt::Write;
+use std::path::Path;
 
-use super::{STYLE, escaped, outcome, remarks, replay, said, trace_links};
-use crate::grade::store::grades::{Graded, Grading, cause};
+use super::{STYLE, escaped, folder, outcome, points, ran, remarks, replay, said, trace_links};
+use crate::grade::store::grades::{Graded, Grading, total};
 
 /// Returns the page.
-pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> String {
+pub(crate) fn page(graded: &Graded, grading: &Grading, heading: &str, out: &Path) -> String {
     let name = escaped(&graded.name);
     let mut page = format!(
         "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>{name}</title>\n<style>{STYLE}</style>\n\
          <p><a href=\"../../index.html\">the class</a></p>\n<h1>{name}</h1>\n"
     );
-    let points: f64 = grading.suites.values().flatten().map(|worth| worth.points).sum();
-    let hidden = if grading.hides() {
-        format!(
-            " ({} of {} in tests that students have, {} of {} in hidden ones)",
-            graded.earned_in(grading, false),
-            grading.points_in(false),
-            graded.earned_in(grading, true),
-            grading.points_in(true)
-        )
-    } else {
-        String::new()
-    };
-    let _never_fails = writeln!(
-        page,
-        "<p>{} of {points} points{hidden}, {}. <a href=\"results.json\">results.json</a></p>",
-        graded.earned(),
-        graded.status()
-    );
+    page.extend(heading.lines().map(|line| format!("<p>{}</p>\n", escaped(line))));
+    let all = total([grading.points_in(false), grading.points_in(true)]);
+    let result = format!("{} of {all} points, {}", points(graded, grading), graded.status());
+    page += &format!("<p>This work: {result}. <a href=\"results.json\">results.json</a></p>\n");
     for comment in &graded.comments {
         let _never_fails = writeln!(page, "<blockquote>{}</blockquote>", escaped(comment));
     }
@@ -50,9 +37,7 @@ pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> Stri
         for record in &suite.tests {
             let (kind, word) = outcome(record);
             // A reason that all tests share is above.
-            let of_all =
-                matches!(record.cause.as_deref(), Some(cause::REFUSED | cause::NO_PROGRAM | cause::TAMPERED));
-            let block = if record.passes() || of_all {
+            let block = if record.passes() || !ran(record) {
                 String::new()
             } else {
                 format!("<pre>{}</pre>", escaped(&said(record)))
@@ -64,8 +49,8 @@ pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> Stri
                 record.earned,
                 record.points,
                 escaped(word),
-                trace_links("", record),
-                remarks(record) + &replay(graded, record),
+                trace_links(&format!("../../{}", folder(graded)), record),
+                remarks(record) + &replay(graded, record, out),
             );
         }
         page.push_str("</table>\n");

@@ -13,6 +13,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 
+use crate::grade::store::stored;
 use crate::sandbox::jail::{Limits, Mount};
 use crate::sandbox::{Backend, Sandbox};
 use crate::tree::Tree;
@@ -106,19 +107,12 @@ impl Slot {
 
     /// Copies what was built in another slot. Isolating sandboxes see the same paths; in others, cargo compiles the labs again.
     pub(crate) fn copy_from(&self, other: &Self) -> Result<()> {
-        for name in ["work", "target"] {
-            let to = self.folder.join(name);
-            fs::remove_dir_all(&to)?;
-            let copied = Command::new("cp")
-                .args(["-a", "--reflink=auto", "--"])
-                .arg(other.folder.join(name))
-                .arg(&to)
-                .status()?;
-            if !copied.success() {
-                bail!("cannot copy to `{}`", to.display());
-            }
-        }
-        Ok(())
+        stored::copy(&other.folder.join("work"), &self.folder.join("work"))?;
+        stored::copy(&other.folder.join("target"), &self.folder.join("target"))
+    }
+
+    pub(crate) fn has_build(&self) -> bool {
+        self.folder.join("target/debug").exists()
     }
 
     /// Makes the workspace equal to a tree.

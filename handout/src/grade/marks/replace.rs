@@ -1,0 +1,42 @@
+//! The table `[[replace]]`: one upload counts in place of another, as when a student mails a corrected file.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use super::names::Names;
+use super::typed::Typed;
+use super::{Applied, Fault, Marks};
+use crate::grade::store::grades::Graded;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Replace {
+    pub(super) submission: Typed,
+    pub(super) with: Typed,
+}
+
+impl Marks {
+    /// Gives each replaced submission the results of its replacement, which leaves the class. The submission keeps its name, its
+    /// authors and its time, so all other marks still apply, and its platform takes the feedback.
+    pub(crate) fn replace(&self, class: &mut Vec<Graded>, applied: &mut Applied) {
+        let is_named = |name: &str| self.replace.iter().any(|mark| *mark.with == *name);
+        let spare = class.extract_if(.., |one| one.origin.is_replacement || is_named(&one.name));
+        let spare = BTreeMap::from_iter(spare.map(|one| (one.name.clone(), one)));
+
+        let names = Names::of(class, None);
+        for Replace { submission, with } in &self.replace {
+            let Some(at) = applied.one("replace", &names, submission) else { continue };
+            let Some(mut new) = spare.get(&**with).cloned() else {
+                applied.fail(Fault::Unfit, format!("replace: unknown submission `{}`", &**with));
+                continue;
+            };
+
+            new.counted = Some(new.name.clone());
+            new.replaced_hash = Some(class[at].uploaded().clone());
+            new.notes.push("the course staff graded a replacement instead of the original upload".to_owned());
+            let Graded { name, origin, versions, knows_versions, .. } = class[at].clone();
+            class[at] = Graded { name, origin, versions, knows_versions, ..new };
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! `cargo handout regrade`: runs the tests again for one student, in the folder and with the build of the class's grading.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use anyhow::{Context, Result, bail, ensure};
+
+use crate::console::say;
+use crate::grade::intake::origin::Origin;
+use crate::grade::intake::{self, Content, Course};
+use crate::grade::marks::names::{Names, Target};
+use crate::grade::marks::{self, Applied};
+use crate::grade::options::{Options, Outcome, Rerun};
+use crate::grade::report::publish::publish;
+use crate::grade::review::paste;
+use crate::grade::run::facts::Facts;
+use crate::grade::run::pending::Pending;
+use crate::grade::run::prepare::prepare;
+use crate::grade::run::sources;
+use crate::grade::store::class::Class;
+use crate::grade::store::grades::Graded;
+
+/// Grade one student again, with the same files or with a new upload
+///
+/// The tests, the limits, the roster and the build are those of the grading in `--out`. All other students keep their results.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Regrade {
+    /// The student's login, ID or full name in the roster, or the name of the submission
+    student: String,
+    /// A file or folder to grade instead, such as one that came by mail. It keeps the time of the upload that it replaces
+    upload: Option<PathBuf>,
+    #[command(flatten)]
+    rerun: Rerun,
+    #[command(flatten)]
+    outcome: Outcome,
+}
+
+/// The work to test, with its record so far and the submission that it replaces.
+pub(super) struct Work {
+    pub(super) record: Graded,
+    pub(super) content: Content,
+    pub(super) replaces: Option<String>,
+}
+
+impl Regrade {
+    pub(crate) fn run(self) -> Result<bool> {
+        let started = Instant::now();
+        let submissions = Vec::from_iter(self.upload);
+        let options = Options { submissions, outcome: self.outcome, ..self.rerun.options()? };
+        let facts = Facts::read(&options)?;
+        let exam = facts.exam()?;
+        let course = exam.course()?;
+        let Some(work) = choose(&facts, &course, &self.student)? else { return super::run(&options) };
+
+        let grader = prepare(&facts, &exam, 1)?;
+        let pending = Pending::open(&facts, &course, grader.grading.clone())?;
+        pending.again(&work.record, &work.content, &|task| grader.grade(0, task))?;
+
+        if let Some(replaced) = &work.replaces {
+            let table = paste::replace(replaced, &work.record.name);
+            let file = marks::append(&table, &options.out)?;
+            say(format!(
+                "added to {}; delete these lines and run `mark` to undo it:\n{table}",
+                file.display()
+            ));
+        }
+        Ok(publish(&options.out, facts.roster.as_ref())?.summarize(started, options.outcome.strict))
+    }
+}
+
+/// Returns the work to test; `None` for a new upload that its platform has named, which has its own author and time.
+pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Result<Option<Work>> {
+    let Options { out, submissions: upload, .. } = facts.options;
+    let logged = Class::read(out)?.graded;
+    let own = find(facts, logged.clone(), student)?;
+    let counted = own.as_ref().and_then(|own| logged.iter().find(|one| one.name == own.folder()));
+
+    let mut content = if upload.is_empty() {
+        let advice = format!("to regrade `{student}`, give an upload after the name");
+        let record = counted.with_context(|| format!("no submission counts for this student; {advice}"))?;
+        sources::unchanged(record, out, course).context(advice)?
+    } else {
+        intake::single(upload, course)?.submissions[0].read(course).context("the upload cannot be graded")?
+    };
+    let hash = content.tree.hash();
+    if let Some(record) = counted.filter(|record| record.hash == hash) {
+        let Graded { origin, notes, doubts, .. } = record.clone();
+        let content = Content { tree: content.tree, origin, notes, doubts, ..Content::default() };
+        return Ok(Some(Work { record: record.clone(), content, replaces: None }));
+    }
+
+    let found = facts.intake(course)?.submissions;
+    ensure!(found.len() == 1, "this is a download of several students; give it to `grade --resume`");
+    let replaces = own.map(|own| own.name);
+    if !found[0].origin.people.is_empty() && replaces.as_ref().is_none_or(|name| *name == found[0].name) {
+        return Ok(None);
+    }
+
+    let name = replaces.as_ref().map_or_else(|| intake::plain(student), |name| format!("{name}-{hash:.8}"));
+    content.origin = Origin { is_replacement: replaces.is_some(), ..Origin::default() };
+    Ok(Some(Work { record: Graded::new(&name, hash), content, replaces }))
+}
+
+/// Returns the submission that counts for a student, if there is one.
+fn find(facts: &Facts<'_>, mut class: Vec<Graded>, student: &str) -> Result<Option<Graded>> {
+    // The marks' problems are reported with the grades.
+    facts.marks.replace(&mut class, &mut Applied::default());
+    let teams = facts.marks.teams(&class, &mut Applied::default());
+    let matches = facts.roster.as_ref().map(|roster| roster.matches(&mut class, &teams));
+
+    let targets = Names::of(&class, facts.roster.as_ref().zip(matches.as_ref())).students(student);
+    match Vec::from_iter(targets.context("name a student or a submission of students.csv")?)[..] {
+        [Target::Submission(at)] => Ok(Some(class.swap_remove(at))),
+        [Target::Absent(_), ..] => Ok(None),
+        _ => bail!("the members of `{student}` have different submissions; name one student"),
+    }
+}

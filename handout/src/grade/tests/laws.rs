@@ -1,0 +1,50 @@
+//! The laws that hold after every run of a term.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+/// Returns each student's grade and submission on the class page.
+fn page(out: &Path) -> Vec<[String; 3]> {
+    let page = fs::read_to_string(out.join("index.html")).unwrap();
+    let table = page.split("<h2>Students").nth(1).unwrap().split("</table>").next().unwrap();
+    let text = |cell: &str| {
+        let text = String::from_iter(cell.split('<').filter_map(|piece| Some(piece.split_once('>')?.1)));
+        text.replace("&#39;", "'")
+    };
+    let rows = table.split("<tr>").skip(2).map(|row| Vec::from_iter(row.split("<td").map(text)));
+    rows.map(|cells| [1, 2, 3].map(|at| cells[at].clone())).collect()
+}
+
+fn shown(cell: &str) -> &str {
+    if cell.is_empty() { "no grade" } else { cell }
+}
+
+/// Asserts that the class page and the feedback have the `cells` of the gradebook.
+pub(super) fn reports_agree(out: &Path, cells: &[String]) {
+    let mut by_submission = BTreeMap::<String, Vec<&str>>::new();
+    for ([name, grade, submission], cell) in page(out).into_iter().zip(cells) {
+        assert_eq!(grade, shown(cell), "{name}");
+        by_submission.entry(submission).or_default().push(cell);
+    }
+    by_submission.remove("no submission");
+
+    for (submission, mut cells) in by_submission {
+        cells.dedup();
+        let expected = match cells[..] {
+            [""] => "no grade".to_owned(),
+            [cell] => format!("{cell} of "),
+            _ => "the members have different grades".to_owned(),
+        };
+        let feedback =
+            fs::read_to_string(out.join("submissions").join(&submission).join("feedback.txt")).unwrap();
+        assert!(feedback.starts_with(&format!("{submission}: {expected}")), "{cells:?}\n{feedback}");
+    }
+}
+
+/// Asserts that exactly the cells that differ between two gradebooks were `printed`.
+pub(super) fn changes_are_printed(out: &Path, old: &[String], new: &[String], printed: &[String]) {
+    let rows = page(out).into_iter().zip(old.iter().zip(new)).filter(|(_, (old, new))| old != new);
+    let lines = rows.map(|([name, ..], (old, new))| format!("{name}: {} → {}", shown(old), shown(new)));
+    assert_eq!(printed, Vec::from_iter(lines));
+}

@@ -1,0 +1,129 @@
+//! One student is graded again, and nobody else's grade changes.
+
+use std::fs;
+
+use super::folder::{CANVAS, Folder, LATE, download};
+
+const UPLOADS: [(&str, u8); 2] = [("a_1_5_a.zip", 40), ("b_2_6_a.zip", 20)];
+
+fn class(marks: &str) -> Folder {
+    let mut out = Folder::new(format!("{CANVAS}\nA,1,ada,X\nB,2,bob,X\nC,3,cy,X"), marks);
+    out.grade(&UPLOADS).changes(&[]);
+    out
+}
+
+#[test]
+fn the_same_files_are_run_again_without_their_download() {
+    let mut out = class("");
+    out.again("bob", None).unwrap().changes(&[]);
+
+    out.luck = 3;
+    out.again("bob", None).unwrap().gives("40 23 0", "").changes(&["B: 20 → 23"]);
+    out.grade(&UPLOADS).changes(&[]);
+}
+
+#[test]
+fn a_replacement_keeps_the_time_and_the_marks_and_can_be_undone() {
+    let marks = format!("{LATE}[[deduct]]\nsubmissions = ['b_2']\npoints = 1\nwhy = ''\n");
+    let mut out = class(&marks);
+    out.again("bob", Some(30)).unwrap().gives("40 29 0", "").changes(&["B: 19 → 29"]);
+    out.again("2", Some(35)).unwrap().gives("40 34 0", "");
+    out.again("b_2", None).unwrap().changes(&[]);
+    out.grade(&UPLOADS).gives("40 34 0", "");
+
+    let mut fixed = out.regrade().with("--tests=t02");
+    fixed.grade(&UPLOADS).gives("40 34 0", "still graded on the earlier tests: b_2;");
+    fixed.again("bob", None).unwrap().gives("40 35 0", "");
+
+    out.marks = marks;
+    out.mark().gives("40 19 0", "").changes(&["B: 34 → 19"]);
+}
+
+#[test]
+fn a_replacement_does_not_hide_a_later_upload() {
+    let mut out = Folder::new("id\na", "");
+    out.grade(&[("a.zip", 0)]);
+    out.again("a", Some(20)).unwrap().gives("20", "");
+    out.grade(&[("a.zip", 40)]).gives("20?", "has changed since its `[[replace]]`");
+}
+
+#[test]
+fn a_student_without_a_submission_needs_an_upload() {
+    let mut out = class("");
+    let mut error = |name, upload| format!("{:#}", out.again(name, upload).err().unwrap());
+    assert!(error("cy", None).contains("give an upload"));
+    assert!(error("zed", Some(30)).contains("unknown submission `zed`"));
+    assert!(error("bob", Some(0)).contains("cannot be graded"));
+
+    out.again("cy", Some(30)).unwrap().gives("40 20 30", "").changes(&["C: 0 → 30"]);
+}
+
+#[test]
+fn a_fix_that_was_tried_on_the_kept_files_earns_no_points() {
+    let mut out = class("");
+    fs::write(out.path().join("submissions/b_2/sources/labs/echo/src/tally.rs"), "// 40").unwrap();
+    assert!(format!("{:#}", out.again("bob", None).err().unwrap()).contains("was edited"));
+    out.again("bob", Some(20)).unwrap().changes(&[]);
+    assert_eq!(out.marks, "");
+}
+
+#[test]
+fn earlier_work_is_run_again_too_and_its_tests_are_shown() {
+    let attempt = |day| format!("Lab_a_attempt_2026-02-{day}-12-00-00_a.zip");
+    let mut out = Folder::new("login\na", LATE);
+    out.grade(&[(&attempt(11), 30), (&attempt(12), 20)]).gives("27", "");
+
+    out.luck = 10;
+    let feedback = out.again("a", None).unwrap().gives("36", "").read("submissions/a/feedback.txt");
+    assert!(feedback.contains("t02: 35 of 35") && feedback.contains("4 points off"), "{feedback}");
+}
+
+#[test]
+fn since_keeps_the_results_of_the_others_and_applies_their_marks_once() {
+    let mut old = Folder::new("id\na\nb", "[[award]]\nsubmissions = ['a']\npoints = 2\nwhy = ''\n");
+    let uploads = download(&[("a.zip", 30), ("b.zip", 20)]);
+    old.grade_path(uploads.path());
+    fs::remove_file(uploads.path().join("a.zip")).unwrap();
+
+    for tests in [None, Some("--tests=t02".to_owned())] {
+        let mut new = old.regrade();
+        new.options.extend(tests);
+        new.fixes = 0;
+        new.luck = 3;
+        new.grade_path(uploads.path()).gives("32 23", "").changes(&["b: 20 → 23"]);
+        new.grade(&[("a.zip", 30)]).gives("35 23", "").changes(&["a: 32 → 35"]);
+    }
+
+    old.marks = "[[reviewed]]\nreasons = ['only the earlier grading has a;']".to_owned();
+    old.regrade().grade_path(uploads.path()).gives("0 21", "");
+}
+
+#[test]
+fn a_total_is_set_whatever_the_other_marks_give() {
+    let mut out = class("[[deduct]]\nsubmissions = ['ada']\npoints = 1\nwhy = ''\n");
+    out.marks += "[[total]]\nsubmissions = ['ada', 'bob', 'cy']\npercent = 80\nwhy = 'oral exam'\n";
+    out.mark().gives("32 32 32", "").changes(&["A: 39 → 32", "B: 20 → 32", "C: 0 → 32"]);
+
+    out.marks += "points = 5";
+    out.mark().gives("32 32 32", "either `points` or `percent`");
+}
+
+#[test]
+fn only_the_named_grade_of_the_platform_is_overwritten() {
+    let mut out = Folder::new("id,Grade\na,7", "");
+    out.grade(&[("a.zip", 20)]).changes(&["a: 7 → 20"]);
+
+    out.marks += "[[overwrite]]\nstudent = 'a'\nplatform_grade = 38";
+    out.roster = "id,Grade\na,38".to_owned();
+    out.mark().gives("20", "").changes(&["a: 38 → 20"]);
+    out.roster = "id,Grade\na,39".to_owned();
+    out.mark().gives("?", "its 39 stays");
+}
+
+#[test]
+fn the_feedback_of_an_upload_that_counts_for_nobody_is_about_the_one_that_does() {
+    let mut out = class("");
+    out.marks += "team = [{ submission = 'bob', members = [2] }, { submission = 'b_2', members = [] }]";
+    let feedback = out.grade(&[("bob.zip", 30)]).read("submissions/b_2/feedback.txt");
+    assert!(feedback.starts_with("b_2: 30 of 40") && feedback.contains("t02: 25 of 35"), "{feedback}");
+}
