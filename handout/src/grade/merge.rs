@@ -48,7 +48,9 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
         .collect();
     let mut downloads = Downloads::read(&[out])?;
     downloads.merge(parts.iter().map(|part| Downloads::read(&[&part.folder])).collect::<Result<_>>()?);
-    downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name) && !old.origin.is_replacement)?;
+    // The shards know nothing of the files that `regrade` has added, which are from no download.
+    downloads
+        .withdraw(&mut log, out, |old| !graded.contains_key(&old.name) && !old.origin.download.is_empty())?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
         let mut one = one.clone();

@@ -149,8 +149,7 @@ pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
     }
     let published = publish(out, roster.as_ref())?;
     if published.is_withheld {
-        published.explain_withholding();
-        return Ok(false);
+        return Ok(published.conclude(outcome.strict));
     }
 
     for line in &published.marks.done {

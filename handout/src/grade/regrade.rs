@@ -1,7 +1,6 @@
 //! `cargo handout regrade`: runs the tests again for one student, in the folder and with the build of the class's grading.
 
 use std::path::PathBuf;
-use std::time::Instant;
 
 use anyhow::{Context, Result, bail, ensure};
 
@@ -20,6 +19,8 @@ use crate::grade::run::sources;
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::Graded;
 
+const WHOLE: &str = "give the whole download to `grade --resume`";
+
 /// Grade one student again, with the same files or with a new upload
 ///
 /// The tests, the limits, the roster and the build are those of the grading in `--out`. All other students keep their results.
@@ -35,16 +36,15 @@ pub(crate) struct Regrade {
     outcome: Outcome,
 }
 
-/// The work to test, with its record so far and the submission that it replaces.
+/// The work to test, with its record so far and the `[[replace]]` that makes it count.
 pub(super) struct Work {
     pub(super) record: Graded,
     pub(super) content: Content,
-    pub(super) replaces: Option<String>,
+    pub(super) table: Option<String>,
 }
 
 impl Regrade {
     pub(crate) fn run(self) -> Result<bool> {
-        let started = Instant::now();
         let submissions = Vec::from_iter(self.upload);
         let options = Options { submissions, outcome: self.outcome, ..self.rerun.options()? };
         let facts = Facts::read(&options)?;
@@ -56,15 +56,11 @@ impl Regrade {
         let pending = Pending::open(&facts, &course, grader.grading.clone())?;
         pending.again(&work.record, &work.content, &|task| grader.grade(0, task))?;
 
-        if let Some(replaced) = &work.replaces {
-            let table = paste::replace(replaced, &work.record.name);
-            let file = marks::append(&table, &options.out)?;
-            say(format!(
-                "added to {}; delete these lines and run `mark` to undo it:\n{table}",
-                file.display()
-            ));
+        if let Some(table) = &work.table {
+            marks::append(table, &options.out)?;
+            say(format!("added to marks.toml; delete these lines and run `mark` to undo it:\n{table}"));
         }
-        Ok(publish(&options.out, facts.roster.as_ref())?.summarize(started, options.outcome.strict))
+        Ok(publish(&options.out, facts.roster.as_ref())?.conclude(options.outcome.strict))
     }
 }
 
@@ -86,19 +82,22 @@ pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Resul
     if let Some(record) = counted.filter(|record| record.hash == hash) {
         let Graded { origin, notes, doubts, .. } = record.clone();
         let content = Content { tree: content.tree, origin, notes, doubts, ..Content::default() };
-        return Ok(Some(Work { record: record.clone(), content, replaces: None }));
+        return Ok(Some(Work { record: record.clone(), content, table: None }));
     }
 
-    let found = facts.intake(course)?.submissions;
-    ensure!(found.len() == 1, "this is a download of several students; give it to `grade --resume`");
-    let replaces = own.map(|own| own.name);
-    if !found[0].origin.people.is_empty() && replaces.as_ref().is_none_or(|name| *name == found[0].name) {
+    let [found] = &facts.intake(course)?.submissions[..] else { bail!("{WHOLE}") };
+    if !found.origin.people.is_empty() || found.is_repository() && facts.deadline.is_some() {
+        let mut class = Vec::from_iter(logged.into_iter().filter(|one| one.name != found.name));
+        class.push(Graded { origin: found.origin.clone(), ..Graded::new(&found.name, hash) });
+        let counts = find(facts, class, student)?.is_some_and(|own| own.name == found.name);
+        ensure!(counts, "by its name, this is not the latest upload of `{student}`; rename it, or {WHOLE}");
         return Ok(None);
     }
 
-    let name = replaces.as_ref().map_or_else(|| intake::plain(student), |name| format!("{name}-{hash:.8}"));
-    content.origin = Origin { is_replacement: replaces.is_some(), ..Origin::default() };
-    Ok(Some(Work { record: Graded::new(&name, hash), content, replaces }))
+    let name = own.as_ref().map_or_else(|| intake::plain(student), |own| format!("{}-{hash:.8}", own.name));
+    let table = own.map(|own| paste::replace(&own.name, own.uploaded(), &name));
+    content.origin = Origin { is_replacement: table.is_some(), ..Origin::default() };
+    Ok(Some(Work { record: Graded::new(&name, hash), content, table }))
 }
 
 /// Returns the submission that counts for a student, if there is one.

@@ -31,6 +31,8 @@ pub(crate) struct Mount {
 pub(crate) struct Limits {
     /// Resident memory of a process. One that is larger ends alone when all together have too much.
     pub(crate) process_mib: u64,
+    /// Address space of a process, if that is limited.
+    pub(crate) address_mib: Option<u64>,
     /// Processor time of a process.
     pub(crate) processor_seconds: u64,
     /// Size of a file.
@@ -130,6 +132,7 @@ fn set_limits(spec: &Spec) -> Result<()> {
     const MIB: u64 = 1 << 20;
     let limits = &spec.limits;
     for (resource, most) in [
+        (Resource::As, limits.address_mib.map_or(u64::MAX, |mib| mib * MIB)),
         (Resource::Cpu, limits.processor_seconds),
         (Resource::Fsize, limits.file_mib * MIB),
         (Resource::Nproc, limits.processes),

@@ -73,9 +73,6 @@ impl Marks {
         for Waive { test, why, submissions, .. } in &self.waive {
             all.push(("waive", format!("{test} {why}"), submissions.as_deref().unwrap_or_default()));
         }
-        for mark in &self.replace {
-            all.push(("replace", mark.with.to_string(), std::slice::from_ref(&mark.submission)));
-        }
         for Submitted { submission, at } in &self.submitted {
             all.push(("submitted", at.to_string(), std::slice::from_ref(submission)));
         }

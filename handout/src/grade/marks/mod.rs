@@ -303,8 +303,8 @@ impl Waive {
             if self.submissions.is_some() && !named.contains(&at) {
                 continue;
             }
-            let earlier = graded.versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
-            let suites = graded.suites.iter_mut().chain(earlier).filter(|of| of.suite == suite);
+            let name = graded.name.clone();
+            let suites = graded.all_suites().filter(|of| of.suite == suite);
             let records = suites.flat_map(|of| &mut of.tests).filter(|record| record.test == test);
             for (version, record) in records.enumerate() {
                 let earned = self.earned.or(self.at_least).unwrap_or(record.points);
@@ -318,7 +318,7 @@ impl Waive {
                 }
                 let hint = if earned < record.earned { " (lowered; `at_least` never lowers)" } else { "" };
                 if version == 0 {
-                    done.push(format!("{} {suite} {test}: {} → {earned}{hint}", graded.name, record.earned));
+                    done.push(format!("{name} {suite} {test}: {} → {earned}{hint}", record.earned));
                 }
                 record.earned_in_run.get_or_insert(record.earned);
                 record.waived = Some(self.why.trim().to_owned());
@@ -354,13 +354,13 @@ impl Comment {
         match (&self.cluster, &self.submission) {
             (Some(id), None) => {
                 let mut names = BTreeSet::new();
-                for Graded { name, suites, versions, .. } in &mut class.graded {
-                    let earlier = versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
-                    for SuiteGrade { suite, tests, .. } in suites.iter_mut().chain(earlier) {
+                for graded in &mut class.graded {
+                    let name = graded.name.clone();
+                    for SuiteGrade { suite, tests, .. } in graded.all_suites() {
                         for record in tests.iter_mut().filter(|record| !record.passes()) {
                             if cluster::has_id(suite, record, id) {
                                 add(record, text);
-                                names.insert(name.as_str());
+                                names.insert(name.clone());
                             }
                         }
                     }

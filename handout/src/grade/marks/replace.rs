@@ -12,8 +12,10 @@ use crate::grade::store::grades::Graded;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Replace {
-    pub(super) submission: Typed,
-    pub(super) with: Typed,
+    submission: Typed,
+    with: Typed,
+    /// The hash of the upload to replace. Without it, later uploads are replaced too.
+    upload: Option<String>,
 }
 
 impl Marks {
@@ -25,12 +27,20 @@ impl Marks {
         let spare = BTreeMap::from_iter(spare.map(|one| (one.name.clone(), one)));
 
         let names = Names::of(class, None);
-        for Replace { submission, with } in &self.replace {
+        for Replace { submission, with, upload } in &self.replace {
             let Some(at) = applied.one("replace", &names, submission) else { continue };
             let Some(mut new) = spare.get(&**with).cloned() else {
                 applied.fail(Fault::Unfit, format!("replace: unknown submission `{}`", &**with));
                 continue;
             };
+
+            if upload.as_ref().is_some_and(|upload| *upload != format!("{:.8}", class[at].uploaded())) {
+                let points = new.tested();
+                let doubt =
+                    format!("a new upload counts instead of a replacement that had {points} test points");
+                class[at].doubts.push(doubt);
+                continue;
+            }
 
             new.counted = Some(new.name.clone());
             new.replaced_hash = Some(class[at].uploaded().clone());

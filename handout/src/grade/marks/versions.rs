@@ -116,8 +116,9 @@ impl Comparison<'_> {
                 )
             } else {
                 // A problem of the latest work may be why it earns less.
-                if !graded.versions.iter().any(|version| version.counts) {
-                    ruling.doubts.extend(graded.concerns());
+                ruling.doubts.extend(graded.concerns());
+                if graded.replaced_hash.is_some() {
+                    ruling.flag("the replacement counts as late, so earlier work earns more and counts");
                 }
                 let note = format!(
                     "earlier work earns more, so it counts and its tests are shown: {points} points ({time}) against {latest} for the latest work"

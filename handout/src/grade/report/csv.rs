@@ -19,11 +19,13 @@ pub(super) fn report(class: &Class, students: &[Student]) -> String {
         head.extend(["visible", "of visible", "hidden", "of hidden"].map(str::to_owned));
     }
     head.extend(tests.iter().map(|(suite, worth)| format!("{suite} {}", worth.test)));
-    let deducts = class.graded.iter().any(|graded| graded.origin.late || !graded.deductions.is_empty());
+    let has_earlier = class.graded.iter().flat_map(|graded| &graded.versions).any(|version| version.counts);
+    let deducts =
+        has_earlier || class.graded.iter().any(|graded| graded.origin.late || !graded.deductions.is_empty());
     if deducts {
         head.extend(["late", "deducted"].map(str::to_owned));
     }
-    let awards = class.graded.iter().any(|graded| !graded.awards.is_empty());
+    let awards = has_earlier || class.graded.iter().any(|graded| !graded.awards.is_empty());
     head.extend(awards.then(|| "awarded".to_owned()));
     let mut table = row(&head);
     for graded in &class.graded {

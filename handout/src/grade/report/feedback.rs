@@ -25,6 +25,11 @@ const TEXT: &str = "feedback.txt";
 pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Result<()> {
     let (mut all, mut by_group) = (Tree::default(), Tree::default());
     let folders = out.join("submissions");
+    // A submission that has left the class must not keep its old grade.
+    for folder in fs::read_dir(&folders).into_iter().flatten().flatten() {
+        let _not_there = fs::remove_file(folder.path().join(TEXT));
+    }
+
     for (at, own) in class.graded.iter().enumerate() {
         let heading = &recipients.headings[at];
         let counted = &class.graded[heading.counted];
@@ -69,12 +74,8 @@ fn files(own: &Graded, graded: &Graded, grading: &Grading, heading: &str, folder
         for record in public {
             let output = gradescope::output(suite, record, &hidden, is_bare.then_some(folder));
             let (name, earned, points) = (&record.test, record.earned, record.points);
-            let _never_fails = writeln!(
-                text,
-                "\n== {} {name}: {earned} of {points} points\n{}",
-                suite.suite,
-                output.trim_end()
-            );
+            text +=
+                &format!("\n== {} {name}: {earned} of {points} points\n{}\n", suite.suite, output.trim_end());
             // Results of an older grading may lack the file.
             if let Some(trace) =
                 record.trace.as_ref().filter(|trace| !is_bare && files.read_file(folder, trace).is_ok())

@@ -98,7 +98,7 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
         }
     }
     for cluster in cluster::clusters(class).iter().filter(|cluster| cluster.members.len() > 1).take(10) {
-        text += &format!("{} (see {}; {})\n", cluster.heading(), cluster.exemplar.0.name, cluster.id);
+        text += &format!("{} (see {})\n", cluster.heading(), cluster.exemplar.0.name);
     }
     text.extend(class.differences().map(|other| format!("warning: since the earlier grading, {other}\n")));
     text

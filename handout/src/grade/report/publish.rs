@@ -18,6 +18,7 @@ use crate::grade::review::ties::Ties;
 use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
+use crate::grade::store::grades::Graded;
 use crate::grade::store::{log, shard};
 
 /// A class whose reports are written, or withheld.
@@ -46,7 +47,6 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     let is_whole = class.grading.shard.is_none();
     let mut ties = Ties::read(out)?;
     let downloads = Downloads::read(&[out])?;
-    downloads.add_earlier_work(&mut class.graded);
     let Decided { mut students, marks, gradebook, recipients, mut attention, asked } =
         students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
     for (text, names) in downloads.all_questions(&class.graded) {
@@ -100,7 +100,7 @@ fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
         .difference(&graded)
         .map(|name| Question::new(format!("{name}: has no result here; grade it with --resume")));
 
-    // Older folders, and results without their log, carried nobody over.
+    // Older folders, and results without their log, carried no results over.
     let earlier = class.earlier.iter().flat_map(|earlier| earlier.names());
     let lacking = earlier.filter(|name| !graded.contains(name) && !found.contains(name));
     let lacking = lacking.map(|name| questions::only_earlier(&name)).filter(|text| !marks.settles(text));
@@ -111,10 +111,12 @@ fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
 /// Returns a doubt if some results were carried over from a grading with other tests.
 fn other_tests(class: &Class) -> Option<String> {
     let tests = class.grading.fingerprint();
-    let others = class.graded.iter().filter(|one| one.carried.as_ref().is_some_and(|own| *own != tests));
-    let names = listed(others.map(|one| &one.name));
-    (!names.is_empty())
-        .then(|| format!("still graded on the earlier tests: {names}; `regrade` runs the new ones"))
+    let differs = |one: &&Graded| {
+        let is_partial = class.grading.missing_in(&one.suites).next().is_some();
+        one.carried.as_ref().is_some_and(|own| *own != tests || is_partial)
+    };
+    let names = listed(class.graded.iter().filter(differs).map(|one| &one.name));
+    (!names.is_empty()).then(|| format!("still graded on the earlier tests: {names}; use `regrade`"))
 }
 
 /// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results
@@ -134,36 +136,34 @@ pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
 }
 
 impl Published<'_> {
-    /// Prints the end of a grading, and returns like [`conclude`](Self::conclude).
+    /// Prints the end of a grading, which fails only if it is `strict`.
     pub(crate) fn summarize(&self, started: Instant, strict: bool) -> bool {
-        if self.is_withheld {
-            self.explain_withholding();
-            return !strict;
+        if !self.is_withheld {
+            say(report::summary(&self.class, started.elapsed().as_secs()).trim_end());
         }
-
-        say(report::summary(&self.class, started.elapsed().as_secs()).trim_end());
-        self.conclude(strict)
+        self.conclude(strict) || !strict
     }
 
     /// Prints the problems of the marks, and the files that were not written because of them.
-    pub(crate) fn explain_withholding(&self) {
+    fn explain_withholding(&self) {
         for problem in self.marks.failures(&self.class.graded) {
             say(format!("FAIL  {problem}"));
         }
 
         let gradebook = self.gradebook.as_ref().map(|_| format!("{GRADEBOOK}, ")).unwrap_or_default();
-        note(format!(
-            "error: `{}` has an error, so {gradebook}grades.csv and the class's other reports were not written",
-            self.out.join(marks::FILE).display()
-        ));
-        note(format!(
-            "the test results are kept; correct the file, and run `mark` on `{}`",
-            self.out.display()
-        ));
+        let reports = format!("{gradebook}grades.csv and the class's other reports");
+        let out = self.out.display();
+        note(format!("error: `{out}/{}` has an error, so {reports} were not written", marks::FILE));
+        note(format!("the test results are kept; correct the file, and run `mark` on `{out}`"));
     }
 
-    /// Prints the changed grades, the flags, and the places of the reports. Returns false if there are flags and `strict` is set.
+    /// Prints the changed grades, the flags, and the places of the reports. Returns false if they were withheld, or if there are flags and `strict` is set.
     pub(crate) fn conclude(&self, strict: bool) -> bool {
+        if self.is_withheld {
+            self.explain_withholding();
+            return false;
+        }
+
         say(format!("grades changed: {}", self.changes.len()));
         for change in &self.changes {
             say(format!("  {}", change.replace('\n', "\\n")));
@@ -195,6 +195,9 @@ impl Published<'_> {
         let feedback = self.out.join(report::FEEDBACK);
         if feedback.exists() {
             say(format!("the feedback to upload: {}", feedback.display()));
+            for mailed in self.class.graded.iter().filter(|one| one.origin.people.is_empty()) {
+                say(format!("  it lacks submissions/{}/feedback.txt; send that yourself", mailed.name));
+            }
         }
         let by_group = self.out.join(report::GROUP_FEEDBACK);
         if by_group.exists() {

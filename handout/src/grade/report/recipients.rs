@@ -1,4 +1,4 @@
-//! Decides what the authors of each submission are told: their grade in the gradebook, and the work that it is for.
+//! Chooses the feedback for the authors of each submission: their grade in the gradebook, and the work that it is for.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,7 @@ pub(crate) struct Heading {
     pub(crate) counted: usize,
 }
 
-/// Returns the students whom a submission counts for, or else those who made it.
+/// Returns the students who get the points of a submission, or else its authors.
 fn readers<'a>(graded: &Graded, students: &'a [Student], roster: Option<&Roster>) -> Vec<&'a Student> {
     let enrolled = || students.iter().filter(|student| student.row.is_some() || roster.is_none());
     let members = Vec::from_iter(enrolled().filter(|one| one.submission.as_ref() == Some(&graded.name)));
@@ -58,11 +58,10 @@ fn heading(class: &Class, at: usize, students: &[Student], roster: Option<&Roste
         text += &format!("Another upload counts instead of this one: {}\n", class.graded[counted].name);
     }
     if grades != [Some(&computed)].into() {
-        text += &format!("The work below would give {computed} of {most} by itself.\n");
+        text += &format!("The work below earns {computed} of {most}; the course staff decide the grade.\n");
     }
     if most != all.to_string() {
-        text +=
-            &format!("The points below are on the scale of the tests, where that is {earned} of {all}.\n");
+        text += &format!("Before scaling, the work has {earned} of {all}. The points below are unscaled.\n");
     }
     Heading { text, counted }
 }

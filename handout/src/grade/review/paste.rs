@@ -29,8 +29,7 @@ pub(crate) fn review(key: &str, values: &[&str]) -> String {
 }
 
 pub(crate) fn zero(key: &str, values: &[&str]) -> String {
-    let effect =
-        "Gives 0 points (plus any award) while there is no submission. A grade typed on the platform stays.";
+    let effect = "Gives 0 points until an upload arrives. Points that the staff gave by hand stay.";
     format!("# {effect}\n[[zero_if_absent]]\n{key} = {}\n", list(values))
 }
 
@@ -46,15 +45,14 @@ pub(crate) fn total(submission: &str, points: &str) -> String {
     format!("# {effect}\n[[total]]\nsubmissions = {names}\npoints = {points}\nwhy = \"earlier work\"\n")
 }
 
-pub(crate) fn replace(submission: &str, with: &str) -> String {
+pub(crate) fn replace(submission: &str, hash: &str, with: &str) -> String {
     let [old, new] = [submission, with].map(quoted);
-    let effect =
-        format!("Gives the points of {new} instead of those of {old}. The time of submission stays.");
-    format!("# {effect}\n[[replace]]\nsubmission = {old}\nwith = {new}\n")
+    let effect = format!("Gives this upload of {old} the test points of {new}. Any late penalty stays.");
+    format!("# {effect}\n[[replace]]\nsubmission = {old}\nupload = \"{hash:.8}\"\nwith = {new}\n")
 }
 
 pub(crate) fn team(submission: &str, points: f64, members: &[String]) -> String {
-    let to = if members.is_empty() { "nobody" } else { "the members, before penalties" };
+    let to = if members.is_empty() { "no student" } else { "the members, before penalties" };
     let effect = format!("Gives the {points} test points of this submission to {to}.");
     format!("# {effect}\n[[team]]\nsubmission = {}\nmembers = {}\n", quoted(submission), list(members))
 }
@@ -67,5 +65,5 @@ pub(crate) fn submitted(submission: &str) -> String {
 
 /// Returns a table that has no effect until it is uncommented.
 pub(crate) fn alternative(table: &str) -> String {
-    table.replacen("# ", "# If uncommented: ", 1).trim_end().replace('\n', "\n# ") + "\n"
+    table.replacen("# ", "# Or, if uncommented: ", 1).trim_end().replace('\n', "\n# ") + "\n"
 }

@@ -119,7 +119,10 @@ impl Questions<'_> {
 
         match (reason, &student.submission) {
             (Reason::Skipped(why), _) => paste::review("reasons", &[why]),
-            (Reason::OlderGrade { grade, .. } | Reason::GradeWithoutWork { grade }, _) => overwrite(grade),
+            (Reason::OlderGrade { grade, .. } | Reason::GradeWithoutWork { grade }, _) => {
+                overwrite(grade)
+                    + "# To keep the grade, write a `[[total]]` with it. `[[reviewed]]` would replace it.\n"
+            }
             (Reason::UndoneGrade { grade }, _) => paste::alternative(&overwrite(grade)),
             (Reason::EditedGrade { grade, .. }, Some(name)) => {
                 self.review_of(name) + &paste::alternative(&overwrite(grade))
@@ -190,7 +193,8 @@ impl Questions<'_> {
         if others.len() == 1 && !old.origin.people.is_empty() && new.origin.people.is_empty() {
             let points =
                 format!("# The added file has {} test points, the upload {}.\n", new.tested(), old.tested());
-            return points + &paste::replace(&old.name, &new.name);
+            let replace = paste::replace(&old.name, old.uploaded(), &new.name);
+            return points + &replace + &paste::alternative(&self.give(*at, &[]));
         }
 
         let name = |row: &usize| roster.identifiers(*row).next().unwrap_or_else(|| roster.student(*row));

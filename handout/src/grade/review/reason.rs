@@ -37,25 +37,32 @@ pub(crate) enum Reason {
     /// The platform's import would skip the row.
     #[error("{0}")]
     Skipped(&'static str),
-    #[error(
-        "{CELL} was changed on the platform, so its {grade} stays; to give {points}, empty that cell in the export"
-    )]
+    #[error("{CELL} was changed on the platform, so its {grade} stays")]
     EditedGrade { grade: String, points: String },
-    #[error(
-        "{CELL} is an older gradebook's, so its {grade} stays in case a person restored it; a review gives {points}"
-    )]
+    #[error("{CELL} is an older gradebook's, so its {grade} stays in case a person restored it")]
     OlderGrade { grade: String, points: String },
-    #[error(
-        "{CELL} may be outdated, since a person had given {grade}; export again, or give that up with a review"
-    )]
+    #[error("{CELL} may be outdated, since a person had given {grade}; export again")]
     UndoneGrade { grade: String },
-    #[error("{CELL} is an earlier run's {grade}, but there is no submission; a review replaces it")]
+    #[error("{CELL} is an earlier run's {grade}, but there is no submission")]
     GradeWithoutWork { grade: String },
 }
 
 impl Reason {
     pub(crate) fn inspect(text: impl Into<String>) -> Self {
         Self::Inspect(text.into())
+    }
+
+    /// Returns the text that reviews are matched with. In released folders, it ends with advice that is no longer given.
+    pub(crate) fn stored(&self) -> String {
+        match self {
+            Self::EditedGrade { points, .. } => {
+                format!("{self}; to give {points}, empty that cell in the export")
+            }
+            Self::OlderGrade { points, .. } => format!("{self}; a review gives {points}"),
+            Self::UndoneGrade { .. } => format!("{self}, or give that up with a review"),
+            Self::GradeWithoutWork { .. } => format!("{self}; a review replaces it"),
+            _ => self.to_string(),
+        }
     }
 
     /// Returns whether some work has yet to be tested.

@@ -68,11 +68,10 @@ pub(crate) fn decide(
     let mut by_doubt = BTreeMap::<Reason, Vec<usize>>::new();
     if let Some((roster, matches)) = matched {
         for (row, entry) in &matches.entries {
-            let doubts = review.open(matches.target(*row), review.doubts(roster, *row, entry));
-            for doubt in &doubts {
-                by_doubt.entry(doubt.clone()).or_default().push(students.len());
+            for doubt in review.open(entry.target(*row), review.doubts(roster, *row, entry)) {
+                by_doubt.entry(doubt).or_default().push(students.len());
             }
-            students.push(review.student(roster, *row, entry, doubts, is_complete));
+            students.push(review.student(roster, *row, entry, is_complete));
             shown.extend(&entry.candidates);
         }
 
@@ -90,12 +89,11 @@ pub(crate) fn decide(
 
     for at in (0..class.graded.len()).filter(|at| !shown.contains(at)) {
         let mut student = review.submission(at);
+        student.grade = student.points.filter(|_| roster.is_none()).map(|points| points.to_string());
         if applied.disowned.contains(&at) {
             (student.points, student.team) = (None, "no members, by `[[team]]`".to_owned());
         } else if roster.is_some() {
             student.doubts.push(Reason::inspect("matches no row of the roster"));
-        } else {
-            student.grade = student.points.map(|points| points.to_string());
         }
         students.push(student);
     }
@@ -154,10 +152,10 @@ impl Review<'_> {
         let mut presumed = Asked::new();
         for (target, reasons) in all {
             for reason in reasons {
-                asked.entry(subject(&target)).or_default().insert(reason.to_string());
+                asked.entry(subject(&target)).or_default().insert(reason.stored());
                 // The others arise between two runs, so a review of unknown age is not about them.
                 if !reason.needs_grading() && reason.kept_grade().is_none() {
-                    presumed.entry(subject(&target)).or_default().insert(reason.to_string());
+                    presumed.entry(subject(&target)).or_default().insert(reason.stored());
                 }
             }
         }
@@ -183,7 +181,7 @@ impl Review<'_> {
         let answered = self.answered.get(&target);
         let is_answered =
             |text: &str| answered.is_some_and(|all| all.contains(text)) || self.marks.settles(text);
-        doubts.retain(|doubt| !is_answered(&doubt.to_string()));
+        doubts.retain(|doubt| !is_answered(&doubt.stored()));
         doubts
     }
 
@@ -200,7 +198,14 @@ impl Review<'_> {
     /// Returns whether the awards of a student without a submission would replace a grade.
     fn would_overwrite(&self, roster: &Roster, row: usize) -> bool {
         let is_other = |points: &f64| roster.has_other_grade(row, *points, self.class.points());
-        self.applied.awarded.get(&row).is_some_and(is_other) && roster.own_grade(row).is_none()
+        let is_free =
+            roster.own_grade(row).is_some() || self.overwrites(roster, row, roster.grade(row).as_deref());
+        self.applied.awarded.get(&row).is_some_and(is_other) && !is_free
+    }
+
+    fn overwrites(&self, roster: &Roster, row: usize, grade: Option<&str>) -> bool {
+        let mut marks = self.marks.overwrite.iter().filter(|mark| Some(&*mark.platform_grade) == grade);
+        marks.any(|mark| roster.rows_named(&mark.student).0.contains(&row))
     }
 
     /// Returns the reasons to keep a grade that a person may have given, unless `[[overwrite]]` names it.
@@ -218,13 +223,7 @@ impl Review<'_> {
         };
 
         let undone = roster.undone_grade(row).cloned().map(|grade| Reason::UndoneGrade { grade });
-        let mut reasons = Vec::from_iter(undone.into_iter().chain(cell));
-        for mark in
-            self.marks.overwrite.iter().filter(|mark| roster.rows_named(&mark.student).0.contains(&row))
-        {
-            reasons.retain(|reason| reason.kept_grade() != Some(&mark.platform_grade));
-        }
-        reasons
+        undone.into_iter().chain(cell).filter(|one| !self.overwrites(roster, row, one.kept_grade())).collect()
     }
 
     fn concerns(&self, at: usize) -> Vec<Reason> {
@@ -279,36 +278,23 @@ impl Review<'_> {
     }
 
     fn submission(&self, at: usize) -> Student {
-        let (graded, Ruling { time, deadline, error, .. }) =
-            (&self.class.graded[at], self.rulings[at].clone());
+        let Ruling { time, deadline, error, .. } = self.rulings[at].clone();
         let mut doubts = self.open(Target::Submission(at), self.concerns(at));
         doubts.extend(error.into_iter().chain(self.applied.misnamed(Target::Submission(at))));
-        let (name, points) = (graded.name.clone(), Some(graded.earned()));
+
+        let name = self.class.graded[at].name.clone();
+        let submission = Some(name.clone());
+        let points = Some(self.class.graded[at].earned());
         let identity = "its name in the download".to_owned();
-        Student {
-            submission: Some(name.clone()),
-            name,
-            identity,
-            points,
-            time,
-            deadline,
-            doubts,
-            ..Student::default()
-        }
+        Student { name, submission, identity, points, time, deadline, doubts, ..Student::default() }
     }
 
-    fn student(
-        &self,
-        roster: &Roster,
-        row: usize,
-        entry: &Entry,
-        doubts: Vec<Reason>,
-        is_complete: bool,
-    ) -> Student {
+    fn student(&self, roster: &Roster, row: usize, entry: &Entry, is_complete: bool) -> Student {
         let mut student = entry.submission.map(|at| self.submission(at)).unwrap_or_default();
         (student.name, student.team) = (roster.student(row), entry.team.clone());
         student.row = Some(row);
         student.computed = cents(self.points(row, entry) * roster.scale(self.class.points()));
+        let doubts = self.open(entry.target(row), self.doubts(roster, row, entry));
         student.doubts.extend(doubts.into_iter().chain(entry.problem.clone().map(Reason::Inspect)));
 
         if let Some(at) = entry.submission {

@@ -129,17 +129,18 @@ impl Uploads<'_> {
     }
 
     /// Returns a hash of everything that some students have uploaded, if that is known.
-    fn of(self, targets: &BTreeSet<Target>) -> Option<String> {
+    fn of(self, targets: &BTreeSet<Target>, table: &str) -> Option<String> {
         let mut all = BTreeSet::new();
         for target in targets {
             let Target::Submission(at) = *target else { continue };
             let members = self.matched.into_iter().flat_map(|(_, matches)| matches.members(at));
             all.extend(members.flat_map(|(_, entry)| &entry.candidates).chain([&at]));
         }
-        let each = all.iter().map(|at: &usize| &self.class[*at]);
-        let each = Vec::from_iter(
-            each.map(|one| (one.uploaded(), &one.refused, &one.origin.uploads, one.origin.order())),
-        );
+        let each = Vec::from_iter(all.iter().map(|at: &usize| &self.class[*at]).map(|one| {
+            // A replacement changes the files, but not the time.
+            let hash = if table == "submitted" { one.uploaded() } else { &one.hash };
+            (hash, &one.refused, &one.origin.uploads, one.origin.order())
+        }));
         (self.is_complete || !all.is_empty())
             .then(|| format::hash(serde_json::json!(each).to_string().as_bytes()))
     }
@@ -169,19 +170,15 @@ impl Update<'_> {
     fn marks(&mut self, marks: &Marks, names: &Names) {
         for ((table, content, name), count) in marks.statements() {
             let targets = names.students(name).ok();
-            let now = targets.as_ref().and_then(|targets| self.uploads.of(targets));
+            let now = targets.as_ref().and_then(|targets| self.uploads.of(targets, table));
             if !self.is_stale(statement(table, &content, name), count, now) {
                 continue;
             }
             if table == "reviewed" {
                 self.stale.reviews.insert(name.to_owned());
-                continue;
-            }
-            for target in targets.into_iter().flatten() {
-                self.doubt(
-                    target,
-                    &format!("the upload has changed since its `[[{table}]]`, which still applies"),
-                );
+            } else {
+                let doubt = format!("the upload has changed since its `[[{table}]]`, which still applies");
+                targets.into_iter().flatten().for_each(|target| self.doubt(target, &doubt));
             }
         }
     }

@@ -57,10 +57,13 @@ impl Matches {
     }
 
     pub(crate) fn target(&self, row: usize) -> Target {
-        self.entries
-            .get(&row)
-            .and_then(|entry| entry.submission)
-            .map_or(Target::Absent(row), Target::Submission)
+        self.entries.get(&row).map_or(Target::Absent(row), |entry| entry.target(row))
+    }
+}
+
+impl Entry {
+    pub(crate) fn target(&self, row: usize) -> Target {
+        self.submission.map_or(Target::Absent(row), Target::Submission)
     }
 }
 

@@ -135,7 +135,7 @@ impl Roster {
         Ok(Self { own: history.own(&grades), undone: history.undone(&roster.shown(), &grades), ..roster })
     }
 
-    fn grade(&self, row: usize) -> Option<String> {
+    pub(crate) fn grade(&self, row: usize) -> Option<String> {
         (!self.is_ungraded(row)).then(|| normal(&self.table.rows[row][self.column]))
     }
 

@@ -103,6 +103,7 @@ impl<'a> Pending<'a> {
                 stored::copy(&files, &options.out.join("submissions").join(name))?;
             }
             let mut carried = old.clone();
+            carried.all_suites().for_each(|grade| self.counted.reweigh(grade));
             carried.carried.get_or_insert_with(|| earlier.grading.fingerprint());
             // No download can withdraw it by lacking it.
             carried.origin.download.clear();
@@ -116,17 +117,16 @@ impl<'a> Pending<'a> {
         let started = Instant::now();
         let task = Task { name: &old.name, content, grading: &self.available, version: None };
         let mut new = self.counted_part(run(task)?);
-        if old.tests().next().is_some() && new.earned() > old.earned() {
+        if !old.suites.is_empty() && new.earned() > old.earned() {
             new.notes.retain(|note| Stored::parse(note) != Stored::HomeRun);
             new.doubts.retain(|doubt| Stored::parse(doubt) != Stored::HomeRun);
         }
 
         let mut versions = old.versions.clone();
-        let folders = self.facts.options.out.join("submissions");
         for version in &mut versions {
-            if let Ok(content) =
-                &sources::read(&folders.join(earlier_folder(&old.name, &version.id)), self.course)
-            {
+            let folder =
+                self.facts.options.out.join("submissions").join(earlier_folder(&old.name, &version.id));
+            if let Ok(content) = &sources::read(&folder, self.course) {
                 let result = run(Task { content, version: Some(&version.id), ..task })?;
                 version.suites = Some(self.counted_part(result).suites);
             }

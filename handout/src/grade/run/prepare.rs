@@ -1,6 +1,6 @@
 //! Prepares what all submissions share: a slot for each job, in which the handout is compiled, and the tests with their points.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -136,12 +136,16 @@ fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
         exam.tree.write_file(&place, "rust-toolchain.toml")?;
     }
     let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = options.conditions;
+    // The harness of handouts before 2026.6 fits its searches to a quarter of the address space, and knows of no other limit.
+    let harness = exam.tree.text("tests/support/src/effort.rs");
+    let is_old = harness.is_ok_and(|source| !source.contains("TESTKIT_MEMORY"));
     let settings = Settings {
         tools: Tools::find(&place)?,
         selection: selection(exam),
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
             process_mib: memory_mib / 4 * 3,
+            address_mib: is_old.then_some(memory_mib / 4 * 7),
             processor_seconds: suite_seconds,
             file_mib: 256,
             processes: 512,
@@ -200,12 +204,17 @@ fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
     let mut builder = Builder::new(first, exam, &exam.tree, budget());
     for (suite, number) in exam.suites.iter().zip(1..) {
         note(format!("  suite {number} of {}: {}", exam.suites.len(), suite.name));
-        let public = public_tests(first, exam, suite, only)?;
+        let mut public = Vec::new();
+        if exam.hides() && exam.public.iter().any(|public| public.name == suite.name) {
+            first.set(&exam.tree)?;
+            public = run_skeleton(first, exam, suite, first.build_suite(suite, false, &mut budget())?, only)?;
+        }
+
         let records = run_skeleton(first, exam, suite, builder.suite(suite)?, only)?;
         if records.is_empty() {
             continue;
         }
-        let is_hidden = |test: &str| public.as_ref().is_some_and(|public| !public.contains(test));
+        let is_hidden = |test: &str| exam.hides() && public.iter().all(|record| record.test != test);
         let worth = records.into_iter().map(|record| Worth {
             hidden: is_hidden(&record.test),
             test: record.test,
@@ -217,25 +226,6 @@ fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
         bail!("no test has a name with {} in it", only.join(" or "));
     }
     Ok(tests)
-}
-
-/// Returns the tests of a suite that students have; `None` if they have all.
-fn public_tests(
-    slot: &Slot,
-    exam: &Exam,
-    suite: &Suite,
-    only: &[String],
-) -> Result<Option<BTreeSet<String>>> {
-    if !exam.hides() {
-        return Ok(None);
-    }
-    if !exam.public.iter().any(|public| public.name == suite.name) {
-        return Ok(Some(BTreeSet::new()));
-    }
-    slot.set(&exam.tree)?;
-    let built = slot.build_suite(suite, false, &mut budget())?;
-    let records = run_skeleton(slot, exam, suite, built, only)?;
-    Ok(Some(records.into_iter().map(|record| record.test).collect()))
 }
 
 /// Runs a compiled suite on the skeleton.

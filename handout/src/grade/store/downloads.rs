@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::console::{listed, note};
 use crate::grade::intake::Intake;
 use crate::grade::intake::origin::Origin;
-use crate::grade::store::grades::{Graded, Version};
+use crate::grade::store::grades::Graded;
 use crate::grade::store::log::Log;
 use crate::grade::store::stored;
 
@@ -38,19 +38,8 @@ struct Withdrawn {
     hash: String,
     #[serde(default)]
     origin: Origin,
-    /// All its uploads, which count as earlier work of its authors' next submission.
-    #[serde(default)]
-    versions: Vec<Version>,
     /// The submissions that had the same files already.
     copies: BTreeSet<String>,
-}
-
-fn add_missing(versions: &mut Vec<Version>, others: &[Version]) {
-    for other in others {
-        if versions.iter().all(|one| (&one.id, &one.at) != (&other.id, &other.at)) {
-            versions.push(other.clone());
-        }
-    }
 }
 
 impl Downloads {
@@ -92,32 +81,7 @@ impl Downloads {
         for shard in shards {
             self.questions.extend(shard.questions);
             self.paths.extend(shard.paths);
-            shard.withdrawn.into_iter().for_each(|(name, old)| self.remember(name, old));
-        }
-    }
-
-    fn remember(&mut self, name: String, mut withdrawn: Withdrawn) {
-        add_missing(
-            &mut withdrawn.versions,
-            &self.withdrawn.remove(&name).map(|old| old.versions).unwrap_or_default(),
-        );
-        self.withdrawn.insert(name, withdrawn);
-    }
-
-    /// Gives each submission the uploads that its authors had in withdrawn ones.
-    pub(crate) fn add_earlier_work(&self, class: &mut [Graded]) {
-        for new in class.iter_mut().filter(|new| new.origin.commit.is_none()) {
-            for (name, old) in &self.withdrawn {
-                if new.name == *name
-                    || old.origin.people.iter().any(|person| new.origin.people.contains(person))
-                {
-                    let mut versions = old.versions.clone();
-                    versions.retain(|one| {
-                        (&one.id, &one.at, one.late) != (&new.hash, &new.origin.at, new.origin.late)
-                    });
-                    add_missing(&mut new.versions, &versions);
-                }
-            }
+            self.withdrawn.extend(shard.withdrawn);
         }
     }
 
@@ -156,13 +120,7 @@ impl Downloads {
             let copies =
                 log.all().filter(|other| other.hash == old.hash).map(|other| other.name.clone()).collect();
             let (hash, origin) = (old.hash.clone(), old.origin.clone());
-            let last = Version { suites: Some(old.suites.clone()), ..Version::of(hash.clone(), &origin) };
-            let versions = old.versions.iter().cloned().chain([last]);
-            let versions = versions.map(|one| Version { is_replaced: true, ..one }).collect();
-            self.remember(
-                old.name.clone(),
-                Withdrawn { points: old.earned(), hash, origin, versions, copies },
-            );
+            self.withdrawn.insert(old.name.clone(), Withdrawn { points: old.earned(), hash, origin, copies });
         }
         self.write(out)?;
         log.withdraw(is_gone)

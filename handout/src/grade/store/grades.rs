@@ -307,6 +307,20 @@ impl Grading {
         self.suites.get(suite)?.iter().find(|worth| worth.test == test).map(|worth| worth.points)
     }
 
+    /// Fits the results of another grading to the points of this one, and drops those of tests that it lacks.
+    pub(crate) fn reweigh(&self, grade: &mut SuiteGrade) {
+        grade.tests.retain_mut(|record| {
+            let Some(points) = self.points_of(&grade.suite, &record.test) else { return false };
+            record.earned = if record.passes() && record.earned == record.points {
+                points
+            } else {
+                record.earned.min(points)
+            };
+            record.points = points;
+            true
+        });
+    }
+
     /// Returns the names of all tests, with their suites.
     pub(crate) fn tests(&self) -> impl Iterator<Item = (&str, &str)> {
         self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)))
@@ -384,6 +398,12 @@ impl Graded {
     /// Returns the hash of what the student uploaded, even if that is replaced.
     pub(crate) fn uploaded(&self) -> &String {
         self.replaced_hash.as_ref().unwrap_or(&self.hash)
+    }
+
+    /// Returns the results of its latest work, and then those of its earlier work.
+    pub(crate) fn all_suites(&mut self) -> impl Iterator<Item = &mut SuiteGrade> {
+        let earlier = self.versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
+        self.suites.iter_mut().chain(earlier)
     }
 
     /// Adds a note that needs a review.

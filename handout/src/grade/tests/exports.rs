@@ -21,9 +21,9 @@ fn a_grade_that_was_changed_on_the_platform_stays() {
         }
         out.roster = export("90.00", "0.00");
         let uploads = [("a.zip", 20), ("b.zip", 30)];
-        out.grade(&uploads).gives("? 30", "its 90 stays; to give 50");
+        out.grade(&uploads).gives("? 30", "its 90 stays");
         assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["90.00", "75"]);
-        out.regrade().grade(&uploads).gives("? 31", "its 90 stays; to give 52.5");
+        out.regrade().grade(&uploads).gives("? 31", "its 90 stays");
         out.roster = export("", "75");
         out.mark().gives("20 30", "");
     }

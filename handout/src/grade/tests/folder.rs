@@ -10,7 +10,6 @@ use crate::grade::intake::Submission;
 use crate::grade::intake::tests::{COURSE, folder, zip};
 use crate::grade::options::{Options, Outcome};
 use crate::grade::report::publish::publish;
-use crate::grade::review::paste;
 use crate::grade::review::questions::Question;
 use crate::grade::roster::Roster;
 use crate::grade::run::facts::Facts;
@@ -181,8 +180,8 @@ impl Folder {
 
         let pending = Pending::open(&facts, &COURSE, grading(self.fixes))?;
         pending.again(&work.record, &work.content, &|task| self.run(task))?;
-        if let Some(replaced) = &work.replaces {
-            marks::append(&paste::replace(replaced, &work.record.name), self.path())?;
+        if let Some(table) = &work.table {
+            marks::append(table, self.path())?;
             self.marks = self.read("marks.toml");
         }
         Ok(self.publish(facts.roster.as_ref()))
@@ -216,7 +215,7 @@ impl Folder {
 
     /// Applies the alternatives that the questions offer as comments.
     pub(super) fn uncomment(&mut self) -> &Self {
-        for (_, table) in self.attention.iter().filter_map(|one| one.answer.split_once("If uncommented:")) {
+        for (_, table) in self.attention.iter().filter_map(|one| one.answer.split_once("if uncommented:")) {
             self.marks += &format!("#{}", table.replace("\n# ", "\n"));
         }
         self.mark()

@@ -1,8 +1,12 @@
-//! One student is graded again, and nobody else's grade changes.
+//! One student is graded again, and the other grades stay.
 
 use std::fs;
 
 use super::folder::{CANVAS, Folder, LATE, download};
+use crate::grade::intake::tests::COURSE;
+use crate::grade::options::Options;
+use crate::grade::run::facts::Facts;
+use crate::grade::{merge, regrade};
 
 const UPLOADS: [(&str, u8); 2] = [("a_1_5_a.zip", 40), ("b_2_6_a.zip", 20)];
 
@@ -26,8 +30,12 @@ fn the_same_files_are_run_again_without_their_download() {
 fn a_replacement_keeps_the_time_and_the_marks_and_can_be_undone() {
     let marks = format!("{LATE}[[deduct]]\nsubmissions = ['b_2']\npoints = 1\nwhy = ''\n");
     let mut out = class(&marks);
-    out.again("bob", Some(30)).unwrap().gives("40 29 0", "").changes(&["B: 19 → 29"]);
-    out.again("2", Some(35)).unwrap().gives("40 34 0", "");
+    out.again("bob", Some(30))
+        .unwrap()
+        .gives("40 29? 0", "has changed since its `[[deduct]]`")
+        .changes(&["B: 19 → 29"]);
+    out.again("2", Some(35)).unwrap();
+    out.paste().gives("40 34 0", "");
     out.again("b_2", None).unwrap().changes(&[]);
     out.grade(&UPLOADS).gives("40 34 0", "");
 
@@ -44,7 +52,8 @@ fn a_replacement_does_not_hide_a_later_upload() {
     let mut out = Folder::new("id\na", "");
     out.grade(&[("a.zip", 0)]);
     out.again("a", Some(20)).unwrap().gives("20", "");
-    out.grade(&[("a.zip", 40)]).gives("20?", "has changed since its `[[replace]]`");
+    out.grade(&[("a.zip", 40)]).gives("40?", "instead of a replacement that had 20");
+    out.again("a", Some(20)).unwrap().gives("20", "");
 }
 
 #[test]
@@ -126,4 +135,40 @@ fn the_feedback_of_an_upload_that_counts_for_nobody_is_about_the_one_that_does()
     out.marks += "team = [{ submission = 'bob', members = [2] }, { submission = 'b_2', members = [] }]";
     let feedback = out.grade(&[("bob.zip", 30)]).read("submissions/b_2/feedback.txt");
     assert!(feedback.starts_with("b_2: 30 of 40") && feedback.contains("t02: 25 of 35"), "{feedback}");
+}
+
+#[test]
+fn a_file_that_the_platform_named_keeps_its_author_and_time() {
+    let mut out = Folder::new(format!("{CANVAS},team\nA,1,ada,X,Red\nB,2,bob,X,Red\nC,3,cy,X,"), "");
+    out.grade(&[("b_2_6_a.zip", 20)]);
+
+    let late = download(&[("a_LATE_1_9_a.zip", 40)]);
+    let options = Options { submissions: vec![late.path().join("a_LATE_1_9_a.zip")], ..out.prepare() };
+    let facts = Facts::read(&options).unwrap();
+    assert!(regrade::choose(&facts, &COURSE, "ada").unwrap().is_none());
+    assert!(regrade::choose(&facts, &COURSE, "cy").is_err());
+}
+
+#[test]
+fn carried_results_get_the_new_weights_and_lose_tests_that_are_gone() {
+    let old = class("");
+    for file in ["log.jsonl", "results.jsonl"] {
+        fs::write(old.path().join(file), old.read(file).replace("t01", "secret").replace("35.0", "70.0"))
+            .unwrap();
+    }
+
+    let mut new = old.regrade();
+    new.grade(&UPLOADS[1..]).gives("35 21 0", "still graded on the earlier tests: a_1");
+    assert!(!new.read("submissions/a_1/feedback.txt").contains("secret"));
+}
+
+#[test]
+fn another_merge_keeps_the_mailed_files() {
+    let mut out = class("");
+    out.again("bob", Some(25)).unwrap();
+    out.again("cy", Some(30)).unwrap();
+
+    let mut shard = Folder::new(&out.roster, "").with("--shard=1/1");
+    merge(&[shard.grade(&UPLOADS).path().to_owned()], out.path(), true, &Default::default()).unwrap();
+    out.mark().gives("40 25 30", "");
 }

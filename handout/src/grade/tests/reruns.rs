@@ -356,16 +356,16 @@ fn a_regrade_that_does_not_begin_leaves_no_copy_of_the_marks() {
 }
 
 #[test]
-fn earlier_work_outlasts_a_change_of_submitters() {
+fn the_points_that_a_change_of_submitters_costs_are_printed() {
     let (mut out, place) = (Folder::new("SID\n1\n2", LATE), tempfile::tempdir().unwrap());
     let (path, metadata) = (place.path(), place.path().join("submission_metadata.yml"));
-    for (authors, points, day) in [(&[1, 2][..], 40, "-09 "), (&[1], 20, "-11 "), (&[1, 2], 20, "-11 ")] {
+    for (authors, points, day) in [(&[1, 2][..], 40, "-09 "), (&[1], 20, "-11 ")] {
         fs::remove_dir_all(path).unwrap();
         fs::rename(gradescope(&[(authors, points)]).path(), path).unwrap();
         fs::write(&metadata, fs::read_to_string(&metadata).unwrap().replace("-11 ", day)).unwrap();
         out.grade_path(path);
     }
-    out.gives("18? 18?", "40 against 18");
+    out.gives("18? 0?", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
 }
 
 #[test]

@@ -269,7 +269,7 @@ fn points(graded: &Graded, grading: &Grading) -> String {
 
 fn submissions(page: &mut String, class: &Class) {
     page.push_str(
-        "<h2>Submissions</h2>\n<table><tr><th>submission<th>test points<th>status<th>tests<th>notes</tr>\n",
+        "<h2>Submissions</h2>\n<table><tr><th>submission<th>unscaled points<th>status<th>tests<th>notes</tr>\n",
     );
     for graded in &class.graded {
         let mut cells = String::new();

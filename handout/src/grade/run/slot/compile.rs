@@ -181,8 +181,9 @@ impl Slot {
             mounts: self.compiler_mounts(),
             scratch: vec![(PathBuf::from("/tmp"), 1024), (PathBuf::from("/cargo"), 64)],
             limits: Limits {
-                // A compilation cannot continue without one of its processes.
-                process_mib: u64::from(u32::MAX),
+                // The compiler reserves much more than it uses.
+                process_mib: 16 << 10,
+                address_mib: Some(16 << 10),
                 memory_mib: self.settings.compile_mib,
                 // A backstop for one process; `seconds` is the real limit.
                 processor_seconds: budget.left().saturating_mul(16),
