@@ -466,6 +466,7 @@ impl Grade {
             hidden: self.hidden,
             since: self.since,
             resume: self.resume,
+            only_adds: false,
             conditions: grade::Conditions {
                 isolation: self.isolation,
                 memory_mib: self.memory,

@@ -55,7 +55,7 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     for (name, (part, one)) in graded {
         let mut one = one.clone();
         one.versions = versions::carry_over(one.versions.clone(), &one, None, log.get(name));
-        if log.get(name) != Some(&one) {
+        if log.get(name).is_none_or(|own| *own != one && one.carried.is_none()) {
             let place = Path::new("submissions").join(name);
             Tree::read(&part.folder.join(&place), &|_| false)?.sync(&out.join(&place), &|_| false)?;
             log.add(one)?;

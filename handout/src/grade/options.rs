@@ -56,6 +56,8 @@ pub(crate) struct Options {
     /// The results of an earlier grading.
     pub(crate) since: Option<PathBuf>,
     pub(crate) resume: bool,
+    /// Whether the paths only add to the class, so that no submission is dropped for being absent from them.
+    pub(crate) only_adds: bool,
     pub(crate) conditions: Conditions,
 }
 
@@ -105,6 +107,7 @@ impl Rerun {
             hidden,
             out: self.out,
             resume: true,
+            only_adds: true,
             suites: grading.suites.into_keys().collect(),
             only: grading.only,
             shown: grading.shown,

@@ -85,12 +85,20 @@ pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Resul
         return Ok(Some(Work { record: record.clone(), content, table: None }));
     }
 
+    let is_original = own.as_ref().is_some_and(|own| *own.uploaded() == hash);
+    ensure!(!is_original, "this is the original upload; delete its `[[replace]]`, and run `mark`");
+    let is_exported = upload[0].with_file_name(intake::gradescope::METADATA).exists();
+    ensure!(!is_exported, "only the export knows the time of this upload; {WHOLE}");
+
     let [found] = &facts.intake(course)?.submissions[..] else { bail!("{WHOLE}") };
     if !found.origin.people.is_empty() || found.is_repository() && facts.deadline.is_some() {
         let mut class = Vec::from_iter(logged.into_iter().filter(|one| one.name != found.name));
         class.push(Graded { origin: found.origin.clone(), ..Graded::new(&found.name, hash) });
         let counts = find(facts, class, student)?.is_some_and(|own| own.name == found.name);
-        ensure!(counts, "by its name, this is not the latest upload of `{student}`; rename it, or {WHOLE}");
+        ensure!(
+            counts,
+            "this is named like a download, but not as the latest upload of `{student}`; {WHOLE}"
+        );
         return Ok(None);
     }
 

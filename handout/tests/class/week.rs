@@ -84,8 +84,12 @@ fn the_offered_lines_cost_nobody_points_and_the_feedback_follows_them() {
     let feedback = run("unzip -q g/feedback.zip -d f; unzip -p f/bakerbob_* feedback.txt");
     assert!(feedback.starts_with("bakerbob_102: 100 of 100") && !feedback.contains(": 0 of"), "{feedback}");
 
-    // A file that Canvas has named keeps its own time.
+    // A file that Canvas has named keeps its own time, and the others stay although its folder lacks them.
     let late = "clarkcy_LATE_103_9003_submission.zip";
-    let printed = run(&format!(r#"cp mailed.zip {late}; "$HANDOUT" regrade cy {late} --out g"#));
-    assert!(printed.contains("late: clarkcy_103") && printed.contains("Clark, Cy: 0 → 100"), "{printed}");
+    let printed =
+        run(&format!(r#"rm canvas/*; cp mailed.zip canvas/{late}; "$HANDOUT" regrade cy canvas --out g"#));
+    assert!(
+        printed.contains("late: clarkcy_103") && printed.contains("changed: 1\n  Clark, Cy: 0 → 100"),
+        "{printed}"
+    );
 }

@@ -10,7 +10,7 @@ use super::label::{Label, Labels};
 use crate::grade::intake::origin::{Origin, Person};
 
 /// The file beside the folders of an export.
-pub(super) const METADATA: &str = "submission_metadata.yml";
+pub(crate) const METADATA: &str = "submission_metadata.yml";
 
 /// The largest metadata, not counting results and earlier attempts.
 const MOST_BYTES: usize = 32 << 20;

@@ -7,7 +7,7 @@ mod canvas;
 pub(super) mod dates;
 mod find;
 mod git;
-mod gradescope;
+pub(super) mod gradescope;
 mod history;
 mod label;
 mod layout;

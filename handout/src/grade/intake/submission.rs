@@ -81,6 +81,14 @@ impl Submission {
         self.uploads.iter().any(|upload| git::folder(&upload.node).is_some())
     }
 
+    /// Takes the authors that a repository of this name had before, if the download does not show them.
+    pub(crate) fn keep_authors(&mut self, name: &str, old: &Origin) {
+        if self.name == name && self.origin.people.is_empty() && self.is_repository() {
+            self.origin.people.clone_from(&old.people);
+            self.uploads.iter_mut().for_each(|upload| upload.label.origin.people.clone_from(&old.people));
+        }
+    }
+
     /// Replaces the working tree by the last commit before a deadline; without one, by the last commit.
     pub(crate) fn rewind(&mut self, deadline: Option<Timestamp>, course: &Course) {
         for upload in &mut self.uploads {

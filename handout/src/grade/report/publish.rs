@@ -47,14 +47,10 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     let is_whole = class.grading.shard.is_none();
     let mut ties = Ties::read(out)?;
     let downloads = Downloads::read(&[out])?;
-    let Decided { mut students, marks, gradebook, recipients, mut attention, asked } =
+    let Decided { students, marks, gradebook, recipients, mut attention, asked } =
         students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
-    for (text, names) in downloads.all_questions(&class.graded) {
-        let rows = roster.iter().flat_map(|roster| names.iter().flat_map(|name| roster.rows_named(name).0));
-        let question = Question::unless_settled(text, &decisions);
-        attention.extend(question.map(|question| question.about_rows(&rows.collect(), &mut students)));
-    }
-    attention.extend(other_tests(&class).and_then(|text| Question::unless_settled(text, &decisions)));
+    let others = downloads.all_questions(&class.graded).chain(other_tests(&class));
+    attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
 
     let warnings = warnings(&class, roster, &decisions, &marks);
@@ -116,7 +112,9 @@ fn other_tests(class: &Class) -> Option<String> {
         one.carried.as_ref().is_some_and(|own| *own != tests || is_partial)
     };
     let names = listed(class.graded.iter().filter(differs).map(|one| &one.name));
-    (!names.is_empty()).then(|| format!("still graded on the earlier tests: {names}; use `regrade`"))
+    (!names.is_empty()).then(|| {
+        format!("still graded on the earlier tests: {names}; `regrade` runs the new ones ({tests:.8})")
+    })
 }
 
 /// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results

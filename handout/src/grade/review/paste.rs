@@ -29,7 +29,7 @@ pub(crate) fn review(key: &str, values: &[&str]) -> String {
 }
 
 pub(crate) fn zero(key: &str, values: &[&str]) -> String {
-    let effect = "Gives 0 points until an upload arrives. Points that the staff gave by hand stay.";
+    let effect = "Gives 0 points until an upload arrives. Points given by hand stay. You can also wait.";
     format!("# {effect}\n[[zero_if_absent]]\n{key} = {}\n", list(values))
 }
 
@@ -47,7 +47,8 @@ pub(crate) fn total(submission: &str, points: &str) -> String {
 
 pub(crate) fn replace(submission: &str, hash: &str, with: &str) -> String {
     let [old, new] = [submission, with].map(quoted);
-    let effect = format!("Gives this upload of {old} the test points of {new}. Any late penalty stays.");
+    let effect =
+        format!("Counts the points of the file {new} instead of the upload {old}. Any late penalty stays.");
     format!("# {effect}\n[[replace]]\nsubmission = {old}\nupload = \"{hash:.8}\"\nwith = {new}\n")
 }
 

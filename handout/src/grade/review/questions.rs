@@ -35,17 +35,6 @@ impl Question {
             .then(|| Self { answer: paste::review("reasons", &[&text]), ..Self::new(text) })
     }
 
-    /// Lists the students of some rows with this question.
-    pub(crate) fn about_rows(mut self, rows: &BTreeSet<usize>, students: &mut [Student]) -> Self {
-        for (at, student) in students.iter_mut().enumerate() {
-            if student.row.is_some_and(|row| rows.contains(&row)) {
-                student.doubts.push(Reason::inspect(&self.text));
-                self.students.push(at);
-            }
-        }
-        self
-    }
-
     pub(crate) fn line(&self) -> String {
         self.subject.as_ref().map_or(self.text.clone(), |subject| format!("{subject}: {}", self.text))
     }
@@ -121,7 +110,7 @@ impl Questions<'_> {
             (Reason::Skipped(why), _) => paste::review("reasons", &[why]),
             (Reason::OlderGrade { grade, .. } | Reason::GradeWithoutWork { grade }, _) => {
                 overwrite(grade)
-                    + "# To keep the grade, write a `[[total]]` with it. `[[reviewed]]` would replace it.\n"
+                    + "# Use this if the grade is left from your last import. If the staff chose it, set it with `[[total]]`.\n"
             }
             (Reason::UndoneGrade { grade }, _) => paste::alternative(&overwrite(grade)),
             (Reason::EditedGrade { grade, .. }, Some(name)) => {
@@ -190,7 +179,8 @@ impl Questions<'_> {
         submissions.sort_by_key(|at| self.class[*at].origin.people.is_empty());
         let Some((at, others)) = submissions.split_last() else { return String::new() };
         let [old, new] = [submissions[0], *at].map(|at| &self.class[at]);
-        if others.len() == 1 && !old.origin.people.is_empty() && new.origin.people.is_empty() {
+        let is_mailed = new.origin.people.is_empty() && new.origin.commit.is_none() && new.counted.is_none();
+        if others.len() == 1 && !old.origin.people.is_empty() && is_mailed {
             let points =
                 format!("# The added file has {} test points, the upload {}.\n", new.tested(), old.tested());
             let replace = paste::replace(&old.name, old.uploaded(), &new.name);

@@ -87,7 +87,15 @@ impl<'a> Facts<'a> {
         let given = [&options.outcome.gradebook.roster, &options.handout, &options.hidden];
         let mut own = self.folders();
         own.extend(given.into_iter().filter_map(Option::as_deref));
-        intake::find(&options.submissions, &own, options.platform, course)
+        let mut intake = intake::find(&options.submissions, &own, options.platform, course)?;
+        intake.downloads.retain(|_| !options.only_adds);
+
+        // The login in a clone's name shows only beside those of the class.
+        let logs = self.folders().into_iter().filter_map(|folder| log::read(&folder.join(log::FILE)).ok());
+        for old in logs.flat_map(|(_, class)| class.into_values()) {
+            intake.submissions.iter_mut().for_each(|new| new.keep_authors(&old.name, &old.origin));
+        }
+        Ok(intake)
     }
 
     /// Returns the submissions of this shard. Each repository is at its last commit before the deadline, or before the end of its

@@ -77,7 +77,7 @@ impl<'a> Pending<'a> {
         let mut log = locked(&self.log);
         shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), &options.out)?;
 
-        let is_new = log.all().next().is_none();
+        let is_new = log.all().all(|one| one.carried.is_some());
         if let Some(earlier) = self.facts.earlier.as_ref().filter(|earlier| is_new && earlier.is_unmarked) {
             self.carry_over(earlier, intake, &mut log)?;
         }
@@ -106,7 +106,9 @@ impl<'a> Pending<'a> {
             carried.all_suites().for_each(|grade| self.counted.reweigh(grade));
             carried.carried.get_or_insert_with(|| earlier.grading.fingerprint());
             // No download can withdraw it by lacking it.
-            carried.origin.download.clear();
+            if intake.downloads.contains(&std::mem::take(&mut carried.origin.download)) {
+                carried.doubts.push("its download no longer has it, but it still counts".to_owned());
+            }
             log.add(carried)?;
         }
         Ok(())

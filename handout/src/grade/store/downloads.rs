@@ -89,8 +89,8 @@ impl Downloads {
         stored::write(&out.join(FILE), &Self { schema: SCHEMA, ..self })
     }
 
-    /// Returns all questions, given the submissions that have results. Each comes with names of its students.
-    pub(crate) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = (String, Vec<String>)> {
+    /// Returns all questions, given the submissions that have results.
+    pub(crate) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = String> {
         let is_back = |name: &String, old: &Withdrawn| {
             class.iter().any(|new| {
                 let is_renamed = (&new.hash, &new.origin.at) == (&old.hash, &old.origin.at)
@@ -99,14 +99,10 @@ impl Downloads {
             })
         };
         let gone = self.withdrawn.iter().filter(move |(name, old)| !is_back(name, old));
-        let gone = gone.map(|(name, old)| {
-            let text = format!(
-                "{name} is no longer among the submissions, so its {} points do not count",
-                old.points
-            );
-            (text, old.origin.aliases().chain([name.clone()]).collect())
+        let gone = gone.map(|(name, Withdrawn { points, .. })| {
+            format!("{name} is no longer among the submissions, so its {points} points do not count")
         });
-        self.questions.keys().map(|text| (text.clone(), Vec::new())).chain(gone)
+        self.questions.keys().cloned().chain(gone)
     }
 
     /// Takes submissions out of the log, once this file remembers them. Returns their names.

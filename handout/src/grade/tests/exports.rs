@@ -180,3 +180,15 @@ fn a_new_attempt_on_blackboard_does_not_empty_a_changed_grade() {
         out.mark().gives("? 30", reason);
     }
 }
+
+#[test]
+fn an_export_right_after_an_import_lets_a_single_grade_change_later() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20)]);
+    out.roster = export("20", "0");
+    out.mark();
+
+    out.grade(&[("b.zip", 30)]).gives("20 30", "");
+    out.again("b", Some(35)).unwrap();
+    out.mark().gives("20 35", "");
+}

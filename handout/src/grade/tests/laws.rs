@@ -42,9 +42,14 @@ pub(super) fn reports_agree(out: &Path, cells: &[String]) {
     }
 }
 
-/// Asserts that exactly the cells that differ between two gradebooks were `printed`.
-pub(super) fn changes_are_printed(out: &Path, old: &[String], new: &[String], printed: &[String]) {
-    let rows = page(out).into_iter().zip(old.iter().zip(new)).filter(|(_, (old, new))| old != new);
-    let lines = rows.map(|([name, ..], (old, new))| format!("{name}: {} → {}", shown(old), shown(new)));
-    assert_eq!(printed, Vec::from_iter(lines));
+/// Asserts that the cells that differ between two gradebooks were `printed`. The only other lines are about cells of the export that are replaced.
+pub(super) fn changes_are_printed(out: &Path, [old, exported, new]: [&[String]; 3], printed: &[String]) {
+    let mut explained = 0;
+    for (row, [name, ..]) in page(out).into_iter().take(new.len()).enumerate() {
+        let line = |from: &[String]| format!("{name}: {} → {}", shown(&from[row]), shown(&new[row]));
+        let is_printed = printed.contains(&line(old)) || printed.contains(&line(exported));
+        assert!(is_printed || old[row] == new[row], "{}\n{printed:?}", line(old));
+        explained += usize::from(is_printed);
+    }
+    assert_eq!(explained, printed.len(), "{printed:?}");
 }

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::folder::{CANVAS, Folder, LATE, download};
+use super::repositories::clones;
 use crate::grade::intake::tests::COURSE;
 use crate::grade::options::Options;
 use crate::grade::run::facts::Facts;
@@ -43,6 +44,7 @@ fn a_replacement_keeps_the_time_and_the_marks_and_can_be_undone() {
     fixed.grade(&UPLOADS).gives("40 34 0", "still graded on the earlier tests: b_2;");
     fixed.again("bob", None).unwrap().gives("40 35 0", "");
 
+    assert!(out.again("bob", Some(20)).is_err_and(|error| error.to_string().contains("the original")));
     out.marks = marks;
     out.mark().gives("40 19 0", "").changes(&["B: 34 → 19"]);
 }
@@ -99,10 +101,11 @@ fn since_keeps_the_results_of_the_others_and_applies_their_marks_once() {
         new.options.extend(tests);
         new.fixes = 0;
         new.luck = 3;
-        new.grade_path(uploads.path()).gives("32 23", "").changes(&["b: 20 → 23"]);
+        new.grade_path(&uploads.path().join("b.zip")).gives("32 23", "").changes(&["b: 20 → 23"]);
         new.grade(&[("a.zip", 30)]).gives("35 23", "").changes(&["a: 32 → 35"]);
     }
 
+    old.regrade().grade_path(uploads.path()).gives("32? 21", "its download no longer has it");
     old.marks = "[[reviewed]]\nreasons = ['only the earlier grading has a;']".to_owned();
     old.regrade().grade_path(uploads.path()).gives("0 21", "");
 }
@@ -171,4 +174,21 @@ fn another_merge_keeps_the_mailed_files() {
     let mut shard = Folder::new(&out.roster, "").with("--shard=1/1");
     merge(&[shard.grade(&UPLOADS).path().to_owned()], out.path(), true, &Default::default()).unwrap();
     out.mark().gives("40 25 30", "");
+}
+
+#[test]
+fn a_single_clone_keeps_its_author_and_gets_its_own_time() {
+    let class = |more: &str| clones(&format!("work 09 30; {more} cd ..; cp -r ada lab-bo; mv ada lab-ada"));
+    let mut out = Folder::new("login\nada\nbo", LATE).with("--deadline=2026-02-14 18:00");
+    out.grade_path(class("").path());
+    out.grade_path(&class("work 11 40;").path().join("lab-bo")).gives("30 36", "");
+}
+
+#[test]
+fn accepting_old_results_once_does_not_hide_the_next_fix_of_a_test() {
+    let old = class("");
+    let mut new = old.regrade();
+    new.grade(&UPLOADS[..1]);
+    new.paste().gives("40 20 0", "");
+    new.regrade().grade(&UPLOADS[..1]).gives("40 20 0", "on the earlier tests");
 }

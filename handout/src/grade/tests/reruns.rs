@@ -199,7 +199,7 @@ fn a_submission_that_leaves_its_download_is_listed_unless_it_was_renamed() {
     out.grade_path(uploads.path()).gives("30 0 30", "");
     fs::remove_file(path("a.zip")).unwrap();
     out.grade_path(uploads.path());
-    out.mark().gives("0? 0 30", "a is no longer among the submissions, so its 30 points");
+    out.mark().gives("0 0 30", "a is no longer among the submissions, so its 30 points");
     out.paste().gives("0 0 30", "");
 }
 
@@ -365,7 +365,7 @@ fn the_points_that_a_change_of_submitters_costs_are_printed() {
         fs::write(&metadata, fs::read_to_string(&metadata).unwrap().replace("-11 ", day)).unwrap();
         out.grade_path(path);
     }
-    out.gives("18? 0?", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
+    out.gives("18 0", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
 }
 
 #[test]
@@ -382,13 +382,13 @@ fn a_merge_keeps_what_the_class_and_the_shards_knew() {
     fs::remove_file(second.path().join(other)).unwrap();
     merge(&grade(), class.path(), true, &Default::default()).unwrap();
     for reason in ["40 against 24", "c.txt: not graded", "b is no longer among"] {
-        class.mark().gives("24? 0?", reason);
+        class.mark().gives("24? 0", reason);
     }
 
     let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
     let outdated = shards.each_mut().map(|shard| shard.grade_path(first.path()).path().to_owned());
     merge(&outdated, class.path(), true, &Default::default()).unwrap();
-    class.mark().gives("40 0?", "b is no longer among");
+    class.mark().gives("40 0", "b is no longer among");
 }
 
 #[test]

@@ -68,8 +68,18 @@ impl Instructor {
 
     /// Pastes the offered reviews, and checks that they do what they say.
     fn review(&mut self) {
+        let answers = self.out.attention.iter().map(|question| question.answer.as_str());
+        let overwrites =
+            String::from_iter(answers.filter(|answer| answer.starts_with("# Replaces the grade")));
+        self.out.marks += &overwrites;
+        for line in &self.out.mark().printed {
+            let (_, new) = line.split_once(" → ").unwrap();
+            assert!(overwrites.contains(&format!("now {new}.\n")), "{line}\n{overwrites}");
+        }
+
+        // Each award has 9 points.
         for (effect, allowed) in
-            [("# Clears the flag", &[][..]), ("# Gives 0 points", &[": no grade → ", ": 0 → "])]
+            [("# Clears the flag", &[][..]), ("# Gives 0 points", &[" → 0", " → 9", " → 18", " → 27"])]
         {
             for question in self.out.attention.iter().filter(|question| question.answer.starts_with(effect)) {
                 if !question.text.contains("notes.txt") {
@@ -81,7 +91,7 @@ impl Instructor {
             }
 
             let printed = &self.out.mark().printed;
-            let is_allowed = |line: &String| allowed.iter().any(|change| line.contains(change));
+            let is_allowed = |line: &String| allowed.iter().any(|change| line.ends_with(change));
             assert!(printed.iter().all(is_allowed), "{effect}: {printed:?}");
         }
     }
@@ -129,7 +139,8 @@ impl Instructor {
 
         let after = self.out.last_column("gradebook.csv");
         laws::reports_agree(self.out.path(), &after);
-        laws::changes_are_printed(self.out.path(), &before, &after, &self.out.printed);
+        let exported = self.out.last_column("export.csv");
+        laws::changes_are_printed(self.out.path(), [&before, &exported, &after], &self.out.printed);
     }
 
     /// Compares the results with those of a single grading, and returns the number of students that only the term lists.

@@ -14,7 +14,7 @@ use crate::grade::report::cluster::{self, Cluster};
 use crate::grade::review::questions::Question;
 use crate::grade::review::student::Student;
 use crate::grade::store::class::{Alike, Class};
-use crate::grade::store::grades::{Graded, Grading, Regraded, cause};
+use crate::grade::store::grades::{Graded, Grading, Regraded, cause, total};
 use crate::results::Record;
 
 pub(super) use submission::page as submission;
@@ -94,7 +94,7 @@ fn distribution(page: &mut String, class: &Class) {
     let all = class.points().max(f64::MIN_POSITIVE);
     let mut bars = [0_usize; 10];
     for graded in &class.graded {
-        let tenth = (graded.earned() / all * 10.0) as usize;
+        let tenth = total([graded.earned() / all * 10.0]) as usize;
         bars[tenth.min(9)] += 1;
     }
     let most = bars.iter().copied().max().unwrap_or(0).max(1);
