@@ -8,7 +8,7 @@ use std::time::Duration;
 /// The resources of a process and its descendants.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Usage {
-    /// Resident bytes. A page that two of them share counts twice.
+    /// Resident bytes, other than those of mapped files.
     pub(super) memory: u64,
     /// The resident bytes and the ID of the largest process.
     pub(super) largest: (u64, u32),
@@ -29,6 +29,7 @@ pub(super) fn of(root: u32) -> Usage {
         let folder = Path::new("/proc").join(id.to_string());
         let Some(process) = stat(&folder).filter(|_| seen.insert(id)) else { continue };
         let resident = process.pages * rustix::param::page_size() as u64;
+        let resident = resident.saturating_sub(mapped_files(&folder).unwrap_or(0));
         usage.memory += resident;
         usage.largest = usage.largest.max((resident, id));
         usage.threads += process.threads;
@@ -41,6 +42,13 @@ pub(super) fn of(root: u32) -> Usage {
         open.extend(scanned.iter().filter_map(|all| all.get(&id)).flatten());
     }
     Usage { cpu: Duration::from_millis(ticks * 1000 / rustix::param::clock_ticks_per_second()), ..usage }
+}
+
+/// Returns the resident bytes of a process that belong to files. The kernel can drop them, and the compiler and the linker share most of theirs.
+fn mapped_files(folder: &Path) -> Option<u64> {
+    let status = fs::read_to_string(folder.join("status")).ok()?;
+    let kib = status.lines().find_map(|line| line.strip_prefix("RssFile:")?.strip_suffix("kB"))?;
+    Some(kib.trim().parse::<u64>().ok()? << 10)
 }
 
 fn children_of_all() -> BTreeMap<u32, Vec<u32>> {
@@ -116,7 +124,9 @@ mod tests {
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn counts_descendants_and_no_other_process() {
+        let _in_use = std::hint::black_box(vec![1_u8; 2 << 20]);
         let own = of(std::process::id());
+        assert!(mapped_files(Path::new("/proc/self")) > Some(1 << 20));
         assert!(own.memory > 1 << 20 && own.threads >= 1 && own.is_runnable, "{own:?}");
         assert_eq!(of(u32::MAX), Usage::default());
         let stat = "7 (a) b) S 3 7 7 0 -1 0 0 0 0 0 1 2 3 4 20 0 9 0 5 1000 42 0";
