@@ -190,10 +190,8 @@ impl Marks {
         for Deduct { submissions, points, percent, why } in &self.total {
             let wanted = points.xor(percent.map(|percent| class.points() * percent / 100.0));
             let Some(wanted @ 0.0..=1e6) = wanted else {
-                applied.fail(
-                    Fault::Invalid,
-                    format!("total `{why}`: give either `points` or `percent`, from 0"),
-                );
+                let problem = format!("total `{why}`: give either `points` or `percent`, from 0");
+                applied.fail(Fault::Invalid, problem);
                 continue;
             };
 

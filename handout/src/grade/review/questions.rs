@@ -159,12 +159,8 @@ impl Questions<'_> {
             let text =
                 "it counts for no student, since `[[team]]` gives its students another submission".to_owned();
             let answer = self.give(at, &[]);
-            questions.push(Question {
-                subject: Some(name.clone()),
-                text,
-                students: self.members(name),
-                answer,
-            });
+            let students = self.members(name);
+            questions.push(Question { subject: Some(name.clone()), text, students, answer });
         }
         questions
     }

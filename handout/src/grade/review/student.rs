@@ -32,15 +32,7 @@ impl Student {
     pub(crate) fn cells(&self) -> [String; 8] {
         let Self { name, submission, points, identity, team, time, deadline, doubts, .. } = self.clone();
         let points = points.map(|points| points.to_string()).unwrap_or_default();
-        [
-            name,
-            submission.unwrap_or_default(),
-            points,
-            identity,
-            team,
-            time,
-            deadline,
-            reason::joined(&doubts),
-        ]
+        let flags = reason::joined(&doubts);
+        [name, submission.unwrap_or_default(), points, identity, team, time, deadline, flags]
     }
 }

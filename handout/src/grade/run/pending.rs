@@ -75,7 +75,9 @@ impl<'a> Pending<'a> {
     pub(crate) fn receive(&self, intake: &Intake) -> Result<()> {
         let options = self.facts.options;
         let mut log = locked(&self.log);
-        shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), &options.out)?;
+        if !options.only_adds {
+            shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), &options.out)?;
+        }
 
         let is_new = log.all().all(|one| one.carried.is_some());
         if let Some(earlier) = self.facts.earlier.as_ref().filter(|earlier| is_new && earlier.is_unmarked) {
@@ -129,6 +131,7 @@ impl<'a> Pending<'a> {
             let folder =
                 self.facts.options.out.join("submissions").join(earlier_folder(&old.name, &version.id));
             if let Ok(content) = &sources::read(&folder, self.course) {
+                ensure!(!sources::are_edited(content, &folder), "undo the edits in `{}`", folder.display());
                 let result = run(Task { content, version: Some(&version.id), ..task })?;
                 version.suites = Some(self.counted_part(result).suites);
             }

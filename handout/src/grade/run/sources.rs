@@ -12,6 +12,7 @@ use crate::grade::store::grades::{EARLIER, Graded};
 use crate::tree::{File, Tree};
 
 const SOURCES: &str = "sources";
+const HASH: &str = "sources.hash";
 
 /// Removes the last results from a folder, except those of earlier work, and keeps the files that are graded next.
 pub(crate) fn keep(graded: &GradedTree, folder: &Path) -> Result<()> {
@@ -22,6 +23,7 @@ pub(crate) fn keep(graded: &GradedTree, folder: &Path) -> Result<()> {
         }
     }
 
+    fs::write(folder.join(HASH), graded.hash())?;
     // The users that tests run as must not read them.
     DirBuilder::new().mode(0o700).create(folder.join(SOURCES))?;
     let files = graded.taken.clone().into_iter();
@@ -35,6 +37,11 @@ pub(crate) fn read(folder: &Path, course: &Course) -> Result<Content> {
         Tree::read(&folder.join(SOURCES), &|_| false).context("these results lack the graded files")?;
     let files = sources.0.into_iter().map(|(path, file)| (path, file.bytes)).collect();
     Ok(Content { tree: GradedTree::new(&course.handout, &course.files, &files), ..Content::default() })
+}
+
+/// Returns whether the files of some earlier work were edited. The log has no hash of a commit's files.
+pub(crate) fn are_edited(content: &Content, folder: &Path) -> bool {
+    fs::read_to_string(folder.join(HASH)).is_ok_and(|hash| hash != content.tree.hash())
 }
 
 /// Reads the files of a submission, unless somebody has edited them to try a fix.

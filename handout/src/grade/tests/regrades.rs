@@ -87,6 +87,11 @@ fn earlier_work_is_run_again_too_and_its_tests_are_shown() {
     out.luck = 10;
     let feedback = out.again("a", None).unwrap().gives("36", "").read("submissions/a/feedback.txt");
     assert!(feedback.contains("t02: 35 of 35") && feedback.contains("4 points off"), "{feedback}");
+
+    let entries = fs::read_dir(out.path().join("submissions/a")).unwrap().map(|entry| entry.unwrap().path());
+    let file = entries.map(|folder| folder.join("sources/labs/echo/src/tally.rs")).find(|file| file.exists());
+    fs::write(file.unwrap(), "// 40").unwrap();
+    assert!(out.again("a", None).is_err_and(|error| error.to_string().contains("undo the edits")));
 }
 
 #[test]
