@@ -109,7 +109,7 @@ fn a_newcomer_implements_lab_0() {
     assert_eq!(code, Some(101), "{text}");
     assert!(text.contains("\nt01 ok "), "{text}");
     assert!(text.contains("violated: clients got the expected results"), "{text}");
-    let first_guess = text.lines().find(|line| line.trim_start().starts_with("--> labs/"));
+    let first_guess = text.lines().skip_while(|line| !line.contains("places to look first")).nth(1);
     assert!(first_guess.is_some_and(|line| line.ends_with("in on_pong_reply")), "{text}");
     let command = text.lines().find_map(|line| line.trim().strip_prefix("next: cargo lab ")).unwrap();
     let (code, steps) = copy.lab(&format!("{command} --plain -c why"));
