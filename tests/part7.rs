@@ -179,7 +179,7 @@ fn transfers<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 14,
                 "old_transfer",
-                "An old request to stand for election has no effect in a later term",
+                "An old request to start an election has no effect in a later term",
                 transfer::old::<D>,
             )
             .points(2)

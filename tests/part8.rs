@@ -102,7 +102,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 6,
                 "replace_leader",
-                "The leader is replaced, and the server that joins leads in between",
+                "The leader is replaced, and the server that joins leads during the change",
                 runs::the_leader_is_replaced::<D>,
             )
             .points(3),
@@ -257,7 +257,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 21,
                 "old_majority_is_over",
-                "From {1,2,3} to {3,4,5}: nor does the old one, neither during the change nor after it",
+                "From {1,2,3} to {3,4,5}: the old majority alone cannot decide, during the change or after it",
                 quorums::the_old_majority_is_over::<D>,
             )
             .points(6)
@@ -279,7 +279,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 23,
                 "learners_do_not_count",
-                "Learners store entries and vote, but neither count for majorities nor stand for election",
+                "Learners store entries and vote, but neither count for majorities nor start elections",
                 quorums::learners_do_not_count::<D>,
             )
             .points(3)
@@ -290,7 +290,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 24,
                 "voter_without_knowing",
-                "A server that does not know that it is a voter votes, but does not stand for election",
+                "A server that does not know that it is a voter votes, but does not start an election",
                 quorums::a_voter_without_knowing::<D>,
             )
             .points(4)

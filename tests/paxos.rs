@@ -126,7 +126,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 10,
                 "message_count",
-                "The leader stays, a command takes few messages and no retry, and a client that waits retries at a steady rate",
+                "The leader does not change, a command takes few messages and no retry, and a client that waits retries at a steady rate",
                 runs::message_count::<D>,
             )
             .points(10),
@@ -184,7 +184,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 16,
                 "single_partition_and_heal",
-                "When a minority is cut off while clients send commands, no client waits long, then and afterwards",
+                "When a minority is cut off while clients send commands, no client waits long, during or after the partition",
                 runs::partition_and_heal::<D>,
             )
             .points(15),

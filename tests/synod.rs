@@ -24,7 +24,7 @@ fn main() -> ExitCode {
 pub(crate) fn part<D: Design + Default>() -> Part {
     let part = Part::new("synod", "paxos", "Lab 3, part 1: agreement on one value")
         .hint("labs/paxos/docs/synod.md, and section 2.2 of Lamport, \"Paxos Made Simple\"");
-    let claim = "Random systems are safe under random faults, and proposers decide after healing";
+    let claim = "Generated systems are safe under random faults, and proposers decide once the faults end";
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
         .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(50_000))

@@ -16,7 +16,7 @@ pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that a client waits for a reply before it sends its request again.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(100);
 
-/// The timers of this lab. It cancels no timer, so one that no longer matters has to be recognized when it fires.
+/// The timers of this lab. Cancel one that no longer matters, or recognize it when it fires.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// A client has waited for the reply to this command.

@@ -9,7 +9,7 @@ pub const WITHOUT_SCENARIO: &str = "Without a scenario";
 
 /// The claim of a suite's first guided test.
 pub const GUIDED_CLAIM: &str =
-    "Random systems are safe under random faults, and make progress after healing without new commands";
+    "Generated systems are safe under random faults, and make progress once the faults end";
 
 /// Returns the workloads of [`drawn_clients`].
 pub fn drawn_workloads(random: &mut Random, clients: usize, length: usize, reads: usize) -> Vec<KvWorkload> {

@@ -79,6 +79,7 @@ pub const PROPERTIES: &[(&str, &str)] = &[
     ),
     ("entries are made by leaders", "only leaders create entries"),
     ("leaders were candidates", "only a candidate becomes leader"),
+    ("only voters stand for election", "only voters start elections"),
     (
         "a message of an earlier term changes no term and no role",
         "a stale message changes neither term nor role",
@@ -212,6 +213,8 @@ pub const STAGES: &[(&str, &str)] = &[
     ("server3 asks whether it could win", "server3 starts a pre-vote"),
     ("server3 asks about the next term", "server3 starts a pre-vote for the next term"),
     ("server3, which lacks everything, stands", "server3 starts an election with an empty log"),
+    ("learners do not stand for election", "learners do not start elections"),
+    ("learners no longer stand for election", "learners no longer start elections"),
     ("the learner is forgotten", "the learner is removed"),
     ("what can happen before", "explore the earlier states"),
     ("{}, perhaps", "{} (optional)"),

@@ -175,6 +175,7 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let votes = |configuration: &Configuration, server: Address| {
         configuration.voters.contains(&server) || configuration.outgoing.contains(&server)
     };
+    // Shown as "only voters start elections".
     Predicate::for_each("only voters stand for election", move |server: Address, node: &N| {
         let role = match node.role() {
             Role::Follower => return Outcome::holds(),
