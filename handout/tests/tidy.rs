@@ -96,6 +96,28 @@ fn the_pages_of_the_labs_use_titles() {
     }
 }
 
+/// The literal names that a source gives to properties and rules, as in `Predicate::new("name", …)`.
+fn property_names(source: &str) -> Vec<String> {
+    let code = String::from_iter(source.lines().map(str::trim).filter(|line| !line.starts_with("//")));
+    let openings = ["Predicate::", "Healing::", "Rule::", "rule(", "NAME: &str = "];
+    let rests = openings.iter().flat_map(|opening| code.split(opening).skip(1));
+    let arguments = rests.map(|rest| rest.trim_start_matches(|c: char| c.is_lowercase() || "_(".contains(c)));
+    arguments.filter_map(|rest| Some(rest.strip_prefix('"')?.split_once('"')?.0.to_owned())).collect()
+}
+
+#[test]
+fn the_index_of_raft_lists_every_property() {
+    let lab = root().join("labs/raft");
+    let index = fs::read_to_string(lab.join("docs/properties.md")).unwrap();
+    let sources = all(".rs").into_iter().filter(|(path, _)| path.starts_with(lab.join("src/predicates")));
+    let names = BTreeSet::from_iter(sources.flat_map(|(_, text)| property_names(&text)));
+    assert!(names.len() > 80, "only {} properties were recognized", names.len());
+
+    let titles = names.iter().map(|name| portable::titles::title(name));
+    let missing = Vec::from_iter(titles.filter(|title| !index.contains(&format!("| `{title}`"))));
+    assert!(missing.is_empty(), "labs/raft/docs/properties.md lacks {missing:#?}");
+}
+
 #[test]
 fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // Without programs, what two of them share, and tests.
