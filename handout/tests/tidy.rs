@@ -295,6 +295,20 @@ fn the_summary_lists_every_page_of_the_manual() {
     }
 }
 
+#[test]
+fn the_students_manual_has_no_example_of_the_crate_that_handouts_lack() {
+    for (path, text) in all(".md").iter().filter(|(path, _)| path.starts_with(root().join("docs"))) {
+        if text.starts_with("<!-- INSTRUCTOR ONLY -->") {
+            continue;
+        }
+
+        for section in text.split("<!-- END INSTRUCTOR ONLY -->") {
+            let handed_out = section.split("<!-- BEGIN INSTRUCTOR ONLY -->").next().unwrap();
+            assert!(!handed_out.contains("everyorder::"), "{}", path.display());
+        }
+    }
+}
+
 /// Whether a page has a heading with this anchor, as GitHub and mdBook derive it.
 fn has_anchor(page: &Path, anchor: &str) -> bool {
     fs::read_to_string(page).unwrap().lines().filter(|line| line.starts_with('#')).any(|heading| {

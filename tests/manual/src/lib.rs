@@ -28,5 +28,23 @@ mod predicates {}
 #[doc = include_str!("../../../docs/liveness.md")]
 mod liveness {}
 
+#[doc = include_str!("../../../docs/liveness-reference.md")]
+mod liveness_reference {}
+
+#[doc = include_str!("../../../docs/library-reference.md")]
+mod library_reference {}
+
+#[doc = include_str!("../../../docs/clients.md")]
+mod clients {}
+
+#[doc = include_str!("../../../docs/faults.md")]
+mod faults {}
+
+#[doc = include_str!("../../../docs/rust.md")]
+mod rust {}
+
+#[doc = include_str!("../../../docs/writing-a-lab.md")]
+mod writing_a_lab {}
+
 #[doc = include_str!("../../../README.md")]
 mod readme {}
