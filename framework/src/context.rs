@@ -64,7 +64,24 @@ impl<M, T> Context<M, T> {
         self.effects.push(Effect::Send { to, message });
     }
 
-    /// Sends `message` to each of `to`.
+    /// Sends a copy of `message` to each of `to`. That includes this node if it is listed, so filter it out to reach only the others:
+    ///
+    /// ```
+    /// use framework::testing::Effect;
+    /// use framework::{Address, Context};
+    ///
+    /// let servers = [Address::server(1), Address::server(2), Address::server(3)];
+    /// let mut ctx = Context::<u8, ()>::new(servers[0]);
+    ///
+    /// let me = ctx.address();
+    /// ctx.broadcast(servers.iter().filter(|server| **server != me), &7);
+    ///
+    /// let receivers = ctx.into_effects().into_iter().filter_map(|effect| match effect {
+    ///     Effect::Send { to, .. } => Some(to),
+    ///     _ => None,
+    /// });
+    /// assert_eq!(Vec::from_iter(receivers), servers[1..]);
+    /// ```
     #[track_caller]
     pub fn broadcast<'a>(&mut self, to: impl IntoIterator<Item = &'a Address>, message: &M)
     where

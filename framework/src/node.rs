@@ -28,6 +28,33 @@ pub type ContextOf<N> = Context<<N as Node>::Message, <N as Node>::Timer>;
 /// the same handlers. All nodes of one lab have the same `Message` and the same `Timer` type.
 ///
 /// Source: DSLabs `Node`.
+///
+/// # Example
+///
+/// This node remembers the largest number that it has received, and replies with it.
+///
+/// ```
+/// use framework::testing::Effect;
+/// use framework::{Address, Context, Node};
+///
+/// #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+/// struct HighScore { best: u8 }
+///
+/// impl Node for HighScore {
+///     type Message = u8;
+///     type Timer = ();
+///
+///     fn on_message(&mut self, from: Address, score: u8, ctx: &mut Context<u8, ()>) {
+///         self.best = self.best.max(score);
+///         ctx.send(from, self.best);
+///     }
+/// }
+///
+/// let mut node = HighScore { best: 7 };
+/// let mut ctx = Context::new(Address::server(1));
+/// node.on_message(Address::client(1), 3, &mut ctx);
+/// assert!(matches!(ctx.into_effects()[..], [Effect::Send { message: 7, .. }]));
+/// ```
 pub trait Node: Data {
     /// The messages of the lab; usually an enum.
     type Message: Data;

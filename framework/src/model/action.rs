@@ -16,6 +16,43 @@ use crate::timer::TimerLength;
 ///
 /// It is a value of the nodes' timer type, handled by `on_timer`. It may happen whenever its node is up and its guard and
 /// budgets allow it. Budgets survive crashes.
+///
+/// # Example
+///
+/// Somebody may open either of two doors while it is closed, but only once in an execution.
+///
+/// ```
+/// use framework::testing::{Action, System};
+/// use framework::{Address, Context, Node};
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Clone, Debug, Serialize, Deserialize)]
+/// struct Open;
+///
+/// #[derive(Clone, Debug, Serialize, Deserialize)]
+/// struct Door { is_open: bool }
+///
+/// impl Node for Door {
+///     type Message = ();
+///     type Timer = Open;
+///
+///     fn on_message(&mut self, _from: Address, _: (), _: &mut Context<(), Open>) {}
+///
+///     fn on_timer(&mut self, _: Open, _: &mut Context<(), Open>) {
+///         self.is_open = true;
+///     }
+/// }
+///
+/// let open = Action::new(Open).when(|door: &Door| !door.is_open).budget(1);
+/// assert!(open.is_allowed_at(&Door { is_open: false }));
+/// assert!(!open.is_allowed_at(&Door { is_open: true }));
+///
+/// let mut system = System::new();
+/// system.add(Address::named("front"), Door { is_open: false })?;
+/// system.add(Address::named("back"), Door { is_open: false })?;
+/// system.add_action(open)?;
+/// # Ok::<(), framework::testing::SystemError>(())
+/// ```
 #[derive(Clone)]
 #[must_use]
 pub struct Action {
