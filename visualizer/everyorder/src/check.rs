@@ -25,6 +25,40 @@ type Build = Rc<dyn Fn(&Host) -> Model>;
 ///
 /// It is breadth-first by default. Without a limit, it stops after 3 million states, and then tries [`auto`](Self::auto) for about as long. It runs in the test's process,
 /// so a handler that aborts or overflows its stack ends the test binary; the command `search` reports those with a trace.
+///
+/// # Example
+///
+/// A node sends itself one message and counts the deliveries. The result depends on the network that the check assumes.
+///
+/// ```
+/// use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, Strategy};
+///
+/// #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+/// struct Counter(u8);
+///
+/// impl Node for Counter {
+///     type Message = ();
+///     type Timer = ();
+///
+///     fn init(&mut self, ctx: &mut Context<(), ()>) {
+///         ctx.send(ctx.address(), ());
+///     }
+///
+///     fn on_message(&mut self, _from: Address, _: (), _: &mut Context<(), ()>) {
+///         self.0 += 1;
+///     }
+/// }
+///
+/// let once = Predicate::holds("counts once", |view| view.nodes::<Counter>().all(|(_, node)| node.0 <= 1));
+/// let check = Check::new(Model::new().node(Address::server(1), Counter(0)).invariant(once));
+///
+/// // By default, links may duplicate messages.
+/// check.clone().assert_violates("counts once");
+/// check.clone().links(Links::AtMostOnce).assert_ok();
+///
+/// // Random walks find the bug too, here with seed 1.
+/// check.strategy(Strategy::Random, 1).assert_violates("counts once");
+/// ```
 #[derive(Clone)]
 #[must_use = "nothing is checked until `assert_ok` is called"]
 pub struct Check {

@@ -13,6 +13,42 @@ use framework::{Address, Client, Drift, Node};
 /// Nodes, and the properties that they should have.
 ///
 /// Adding a node panics if its address is taken, or if its message or timer type differs from that of the others.
+///
+/// # Example
+///
+/// Two nodes exchange their numbers and keep the larger one. The invariant must hold in every state, and the goal in at least one.
+///
+/// ```
+/// use everyorder::{Address, Check, Context, Model, Node, Predicate};
+///
+/// #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+/// struct Gossip { peer: Address, max: u8 }
+///
+/// impl Node for Gossip {
+///     type Message = u8;
+///     type Timer = ();
+///
+///     fn init(&mut self, ctx: &mut Context<u8, ()>) {
+///         ctx.send(self.peer, self.max);
+///     }
+///
+///     fn on_message(&mut self, _from: Address, number: u8, _: &mut Context<u8, ()>) {
+///         self.max = self.max.max(number);
+///     }
+/// }
+///
+/// let (a, b) = (Address::server(1), Address::server(2));
+/// let model = Model::new()
+///     .node(a, Gossip { peer: b, max: 3 })
+///     .node(b, Gossip { peer: a, max: 7 })
+///     .invariant(Predicate::holds("some node has 7", |view| {
+///         view.nodes::<Gossip>().any(|(_, node)| node.max == 7)
+///     }))
+///     .goal(Predicate::holds("all nodes have 7", |view| {
+///         view.nodes::<Gossip>().all(|(_, node)| node.max == 7)
+///     }));
+/// Check::new(model).assert_ok();
+/// ```
 #[derive(Clone, Debug)]
 #[must_use = "a model checks nothing by itself; pass it to `Check::new`"]
 pub struct Model {
