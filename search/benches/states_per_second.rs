@@ -309,7 +309,7 @@ fn run(cases: Vec<Case>, quick: bool, selected: impl Fn(&Case) -> bool) {
     let threads = thread::available_parallelism().map_or(1, std::num::NonZero::get);
     say(&format!("# States per second{}\n", if quick { ", quick run" } else { "" }));
     say(&format!(
-        "{threads} hardware threads. Rates are different states a second; M is a million, K a thousand.\n"
+        "{threads} hardware threads. Rates are different states per second; M is a million, K a thousand.\n"
     ));
     say(
         "| workload | size | states | 1 thread | 2 threads | speed-up | Stateright | × Stateright | handler calls per state | bytes per state, accounted | resident | memo hits | waited |",
@@ -456,7 +456,7 @@ fn judge(case: &Case, target: Target, measured: &Measured) -> String {
             ("Stateright on 1 thread", by(measured.stateright), least, "×", true)
         }
         Target::SpeedUp(least) => ("1 thread on 2 threads", measured.two_threads / one, least, "×", true),
-        Target::Million(least) => ("states a second on 1 thread", one / 1e6, least, " M", true),
+        Target::Million(least) => ("states per second on 1 thread", one / 1e6, least, " M", true),
         Target::Bytes(most) => {
             let accounted = measured.stats.bytes_per_state();
             ("a state, all in", measured.resident.unwrap_or(accounted), most, " bytes", false)

@@ -193,9 +193,9 @@ impl fmt::Display for Verdict {
                     Budget::States => "state",
                     Budget::Time => "time",
                     Budget::Memory => "memory",
-                    Budget::Probes => "probe",
+                    Budget::Probes => "random walk",
                 };
-                write!(f, "not decided: the {budget} limit was reached")
+                write!(f, "inconclusive: the {budget} limit was reached")
             }
             Self::Refused { reason } => write!(f, "refused: {reason}"),
             Self::Canceled => f.write_str("canceled"),

@@ -168,7 +168,7 @@ pub(crate) fn replay_definition() -> Command {
                 .required(true)
                 .help("A trace that a test, a search or `explore` saved, of up to 32 MiB"))
 .arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to start at; it may be in an earlier stage"))
-.arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only report whether it still fails: exit code 10 if so, 0 if not, 20 if undecided"));
+.arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only report whether it still fails: exit code 10 if so, 0 if not, 20 if inconclusive"));
     show::with_view_options(command)
 }
 

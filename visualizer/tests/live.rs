@@ -79,7 +79,7 @@ fn a_search_from_here_ends_at_a_deed() {
     let (code, out, err) = run(&here, &["replay", saved, "--plain", "-c", "tree"]);
     assert_eq!((code, err.as_str()), (0, ""), "{out}");
     insta::assert_snapshot!(out, @r"
-    replayed all 2 steps with today's code
+    replayed all 2 steps with your current code
     every step does what was recorded
     it shows what was recorded: handler died
     still fails: handler died: on_message(Count) of server1: it overflowed its stack; look for a function that calls itself without end, also in Clone, Debug, Serialize or Drop

@@ -13,7 +13,7 @@
 //! let trace = trace::sample::violated();
 //! let lines = text::lines(&trace, &Layout::default());
 //! assert_eq!(lines[0], "violated: texts are kept: client1 wrote from-1, but server1 has from-2");
-//! assert_eq!(lines[1], "5 events lead there (shortened from 7):");
+//! assert_eq!(lines[1], "5 events lead there (minimized from 7):");
 //! ```
 //!
 //! # Where to read next

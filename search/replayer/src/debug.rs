@@ -33,7 +33,7 @@ pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<supervis
         let last = before.way.steps.pop().ok_or("the trace has no event")?;
         let walk = ground.walk(&before)?;
         let number = walk.events.len() + 1;
-        let impossible = |why: &str| format!("event {number} cannot happen with today's code: {why}");
+        let impossible = |why: &str| format!("event {number} cannot happen with your current code: {why}");
         if let Some(stuck) = &walk.stuck {
             return Err(impossible(&stuck.why));
         }

@@ -61,7 +61,7 @@ impl Query {
         let mut second = safety.run_attempts(Some(start), absent, Some(fallback))?;
         let states = counted(first.results.stats.states, "state");
         let note =
-            format!("breadth-first search was undecided after {states}, so the strategy `auto` followed");
+            format!("breadth-first search was inconclusive after {states}, so the strategy `auto` followed");
         let has_liveness = !self.liveness.is_empty() || self.losses.is_some();
         match second.conclusion {
             Conclusion::Failed | Conclusion::GoalNotFound => {

@@ -142,7 +142,7 @@ impl Run<'_> {
         }
         let clients = if is_lazy { "with lazy clients, " } else { "" };
         if is_limited {
-            notes.push(format!("{clients}liveness is not decided after {states}"));
+            notes.push(format!("{clients}the liveness check is inconclusive after {states}"));
             self.show_if_worse(found);
         } else if let Some(lost) = query.losses.filter(|_| scope == Status::Exhausted && !is_lazy) {
             notes.push(format!("with up to {} lost, there are {states}", counted(lost.into(), "message")));

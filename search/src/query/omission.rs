@@ -85,7 +85,7 @@ impl Omission {
         matches!(self, Self::SkippedField(_) | Self::Vacuous(_) | Self::Unchecked(_) | Self::SkipsNode(_))
     }
 
-    /// Returns the line of a report for some omissions, unless there are none.
+    /// Returns some omissions as one line that begins with `left out:`, unless there are none.
     pub fn line<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Option<String> {
         let parts = Self::phrases(omissions);
         (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
@@ -175,9 +175,9 @@ impl fmt::Display for Omission {
             Self::LostMessages(name) => write!(f, "lost messages, which stay in the network for `{name}`"),
             Self::PrunedDeadlocks => f.write_str("deadlocks in pruned states"),
             Self::Systems(count) => {
-                write!(f, "{} that could not be searched", counted(*count, "drawn system"))
+                write!(f, "{} that could not be searched", counted(*count, "generated system"))
             }
-            Self::Unchecked(name) => write!(f, "the property `{name}`, which is undecided"),
+            Self::Unchecked(name) => write!(f, "the property `{name}`, whose check was inconclusive"),
             Self::Links(links) => {
                 let faults = match (links.keep_order(), links.may_lose()) {
                     (false, _) => "duplicated",
@@ -187,7 +187,7 @@ impl fmt::Display for Omission {
                 write!(f, "{faults} messages, which {links} links rule out")
             }
             Self::UnknownReceiver(message) => write!(f, "{message}, an address that no node has"),
-            Self::DrawnLiveness => f.write_str("liveness in the drawn systems"),
+            Self::DrawnLiveness => f.write_str("liveness in the generated systems"),
         }
     }
 }

@@ -52,10 +52,10 @@ impl Report {
                 format!("not a pass in strict mode: it leaves out {}", suspicious.join("; "))
             }
             Conclusion::Undecided if !self.undecided.is_empty() => {
-                format!("not decided: {}", self.undecided[0])
+                format!("inconclusive: {}", self.undecided[0])
             }
             Conclusion::Undecided if matches!(verdict, Verdict::Exhausted | Verdict::GoalFound { .. }) => {
-                "not decided: no search has established all that was asked".to_owned()
+                "inconclusive: no search has established all that was asked".to_owned()
             }
             Conclusion::Passed if verdict.is_without_finding() && self.is_liveness_undecided() => {
                 format!("{}: no failure in the visited states", self.passed())
@@ -85,7 +85,7 @@ impl Report {
     fn passed(&self) -> String {
         let bound =
             if matches!(self.results.verdict, Verdict::BudgetSpent(_)) { " within its bound" } else { "" };
-        let liveness = if self.is_liveness_undecided() { ", but liveness is undecided" } else { "" };
+        let liveness = if self.is_liveness_undecided() { ", but liveness is inconclusive" } else { "" };
         format!("passed{bound}{liveness}")
     }
 
@@ -143,7 +143,7 @@ impl Report {
             // A larger budget might reach the goal, and so might lazy clients.
             let bounds =
                 self.omissions.iter().filter(|it| matches!(it, Omission::Budget(_) | Omission::IdleClients));
-            return Vec::from_iter(Omission::line(bounds).map(|line| one_line(&line)));
+            return Vec::from_iter(unchecked_line(bounds).map(|line| one_line(&line)));
         }
         let mut groups: Vec<((bool, String), Vec<&Obligation>)> = Vec::new();
         for obligation in &self.obligations {
@@ -166,9 +166,15 @@ impl Report {
         let (lazy, own): (Vec<_>, Vec<_>) = groups.iter().partition(|((is_lazy, _), _)| *is_lazy);
         let ordered = own.iter().take(1).chain(&lazy).chain(own.iter().skip(1));
         let unwarned = self.omissions.iter().filter(|it| !matches!(it, Omission::UnknownReceiver(_)));
-        let left_out = Omission::line(unwarned).filter(|_| is_pass);
+        let left_out = unchecked_line(unwarned).filter(|_| is_pass);
         ordered.map(|group| line(group)).chain(left_out).map(|line| one_line(&line)).collect()
     }
+}
+
+/// Returns the line that lists some omissions, unless there are none.
+fn unchecked_line<'a>(omissions: impl IntoIterator<Item = &'a Omission>) -> Option<String> {
+    let phrases = Omission::phrases(omissions);
+    (!phrases.is_empty()).then(|| format!("not checked: {}", phrases.join("; ")))
 }
 
 /// Returns the beginning of an obligation's line, unless an omission stands for it or it goes without saying.
@@ -194,7 +200,8 @@ fn listed(obligations: &[&Obligation]) -> String {
         let names = Vec::from_iter(group.iter().map(|it| format!("`{}`", it.name))).join(", ");
         let plural = if group.len() > 1 { "s" } else { "" };
         match group[0].kind {
-            Kind::Handlers | Kind::Deadlock | Kind::Systems => group[0].name.clone(),
+            Kind::Handlers | Kind::Deadlock => group[0].name.clone(),
+            Kind::Systems => "every generated system".to_owned(),
             Kind::Invariant => format!("invariant{plural} {names}"),
             Kind::CanFinish => format!("no trap before {names}"),
             Kind::Livelock => format!("no livelock before {names}"),
@@ -213,11 +220,11 @@ impl fmt::Display for Report {
 }
 
 impl fmt::Display for Stats {
-    /// Writes `81 states, depth 12, 324 steps, 20 handler calls, 0.01 s (8100 states/s), 37 bytes a state`.
+    /// Writes `81 states, depth 12, 324 steps, 20 handler calls, 0.01 s (8100 states/s), 37 bytes/state`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}, depth {}", counted(self.states, "state"), grouped(self.depth.into()))?;
         if self.probes > 0 {
-            write!(f, ", {}", counted(self.probes, "probe"))?;
+            write!(f, ", {}", counted(self.probes, "random walk"))?;
         }
         let (steps, calls) = (counted(self.generated, "step"), counted(self.handler_calls, "handler call"));
         write!(f, ", {steps}, {calls}, {}", seconds(self.elapsed))?;
@@ -227,7 +234,7 @@ impl fmt::Display for Stats {
         }
         // Walks keep no states.
         if self.states >= 1000 && self.probes == 0 {
-            write!(f, ", {:.0} bytes a state", self.bytes_per_state())?;
+            write!(f, ", {:.0} bytes/state", self.bytes_per_state())?;
         }
         Ok(())
     }
@@ -261,7 +268,7 @@ fn answer(goal: &str, answer: &FinishAnswer) -> Vec<String> {
             lines
         }
         FinishAnswer::NotDecided { reason, probe } => {
-            let mut lines = vec![format!("whether `{goal}` can always be reached is not decided: {reason}")];
+            let mut lines = vec![format!("whether `{goal}` can always be reached is inconclusive: {reason}")];
             lines.extend(probe.map(|probe| {
                 let (reached, sampled, events) = (probe.reached, probe.sampled, grouped(probe.events_max as u64));
                 format!(

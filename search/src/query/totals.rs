@@ -182,7 +182,7 @@ impl Totals {
         if let Some(first) = self.skipped.first() {
             report
                 .notes
-                .push(format!("skipped {}; the first: {first}", counted(self.skipped(), "drawn system")));
+                .push(format!("skipped {}; the first: {first}", counted(self.skipped(), "generated system")));
         }
         report
     }

@@ -34,12 +34,12 @@ impl DrawnOption {
     /// When the lab has no such bound, or the value is not a number.
     pub fn bound(&self, bounds: &[Bound]) -> Result<(Bound, u64), String> {
         let bound = bounds.iter().find(|bound| bound.name == self.name);
-        Ok((*bound.ok_or_else(|| self.invalid(&"no such option can be drawn here"))?, self.parse()?))
+        Ok((*bound.ok_or_else(|| self.invalid(&"no such option can be generated here"))?, self.parse()?))
     }
 
     /// Returns the message for an option that cannot be used.
     pub fn invalid(&self, reason: &dyn Display) -> String {
-        format!("the drawn option `--{} {}` is invalid: {reason}", self.name, self.value)
+        format!("the generated option `--{} {}` is invalid: {reason}", self.name, self.value)
     }
 }
 

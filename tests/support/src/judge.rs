@@ -191,7 +191,7 @@ fn inconclusive(stage: &StageContext<'_>, results: &Results) -> Failure {
     let states = stage.settings.max_states.unwrap_or(u64::MAX);
     let message = match verdict {
         Verdict::BudgetSpent(Budget::States) => format!(
-            "not decided: there are more than {}, as many as this stage may visit",
+            "inconclusive: there are more than {}, as many as this stage may visit",
             counted(states, "state")
         ),
         other => other.to_string(),

@@ -71,9 +71,9 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
                         test.context.traces.as_ref().is_some_and(|request| request.is_early);
                     failure.say(if failure.is_postponed {
                         // The reader sees this only if the second run does not replace it.
-                        "This trace is not shortened, because a second run of the test did not fail in the same way."
+                        "This trace is not minimized, because a second run of the test did not fail in the same way."
                     } else {
-                        "An earlier test failed in the same way. To have this trace shortened, run this test alone."
+                        "An earlier test failed in the same way. To have this trace minimized, run this test alone."
                     });
                     let context = Context { rules, ..test.context.clone() };
                     save_steps(&mut failure, (&context, run.trace()), &settings, (verdict, trace), steps)

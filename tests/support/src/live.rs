@@ -93,7 +93,7 @@ pub(crate) fn line(stage: Option<&LiveStage>, progress: &Progress) -> String {
         line.push_str(&format!(", {} states/s", grouped(u64::try_from(rate).unwrap_or(u64::MAX))));
     }
     if progress.probes > 0 {
-        line.push_str(&format!(", {}", counted(progress.probes, "probe")));
+        line.push_str(&format!(", {}", counted(progress.probes, "random walk")));
     }
     let budget = stage.and_then(|stage| stage.budget);
     if let Some(share) = budget.and_then(|budget| (progress.states * 100).checked_div(budget)) {

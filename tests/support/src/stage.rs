@@ -196,7 +196,7 @@ impl<'a, Aim> Stage<'a, Aim> {
             let calls = trace::numbers::grouped(results.stats.handler_calls);
             let limit = format!("the search stopped after {calls} handler calls, this stage's limit");
             failure.message = match failure.judgement {
-                Judgement::Inconclusive => format!("not decided: {limit}"),
+                Judgement::Inconclusive => format!("inconclusive: {limit}"),
                 _ => format!("{}; {limit}", failure.message),
             };
         }

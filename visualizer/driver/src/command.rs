@@ -492,14 +492,14 @@ mod tests {
     fn auto_reports_the_systems_that_it_cannot_build() {
         let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 10000 -v");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")]]));
-        assert!(code == 0 && out.contains("note: skipped 64 drawn systems; the first: "), "{out}");
+        assert!(code == 0 && out.contains("note: skipped 64 generated systems; the first: "), "{out}");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")], &[("clients", "1")]]));
-        assert!(code == 20 && out.contains("note: skipped 4 drawn systems"), "{out}");
+        assert!(code == 20 && out.contains("note: skipped 4 generated systems"), "{out}");
         let (code, out, _) = run(Varied(&[&[("mood", "unwritten")], &[("clients", "1")]]));
         assert!(code == 20 && out.contains("the first: not yet implemented: part 9"), "{out}");
         for lab in [Varied(&[&[("clients", "many")]]), Varied(&[&[("clinets", "2")]])] {
             let (code, _, err) = run(lab);
-            assert!(code == 64 && err.starts_with("error: the drawn option `--cli"), "{err}");
+            assert!(code == 64 && err.starts_with("error: the generated option `--cli"), "{err}");
         }
     }
 
@@ -569,7 +569,7 @@ mod tests {
         insta::assert_snapshot!(about(&out), @"`all writers are done` can be reached from every state, and holds in 1 state");
         let (code, out, _) = run("search --can-finish --max-depth 1");
         assert_eq!(code, 20);
-        insta::assert_snapshot!(about(&out), @"whether `all writers are done` can always be reached is not decided: the search was not complete: the successors of 1 of its states are unknown");
+        insta::assert_snapshot!(about(&out), @"whether `all writers are done` can always be reached is inconclusive: the search was not complete: the successors of 1 of its states are unknown");
         assert!(
             out.contains("evidence, not a proof: with a healed network 1 of 1 sampled states reached it"),
             "{out}"
@@ -599,7 +599,7 @@ mod tests {
 
         let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3 -v");
         assert_eq!(code, 20);
-        assert!(out.contains("liveness is not decided after 10 states"), "{out}");
+        assert!(out.contains("the liveness check is inconclusive after 10 states"), "{out}");
         let (code, out, _) = run("search --livelock");
         assert_eq!(code, 0);
         assert!(out.contains(" and that every fair run reaches `all writers are done`, in "), "{out}");

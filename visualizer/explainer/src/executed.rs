@@ -82,7 +82,8 @@ pub(crate) fn executed(
     let counted = counting.events.iter().copied().chain([Counting::RESTART]);
     let counted: Vec<usize> = counted.filter(|number| counting.snapshots(*number)[1].exists()).collect();
     if !counted.contains(&suspects[0]) {
-        let problem = format!("event {} cannot happen with today's code; run the test again", suspects[0]);
+        let problem =
+            format!("event {} cannot happen with your current code; run the test again", suspects[0]);
         return Err((ExitCode::Usage, problem));
     }
     let profiles: Vec<PathBuf> = counted.iter().flat_map(|number| counting.snapshots(*number)).collect();

@@ -42,7 +42,7 @@ fn text(progress: &Progress) -> String {
         parts.push(format!("{percent} % of {} expanded", grouped(progress.frontier)));
     }
     if progress.probes > 0 {
-        parts.push(counted(progress.probes, "probe"));
+        parts.push(counted(progress.probes, "random walk"));
     }
     // From three quarters of the limit on, the line mentions it.
     let near_limit = progress.max_bytes > 0 && progress.bytes >= progress.max_bytes / 4 * 3;
@@ -77,6 +77,6 @@ mod tests {
         let full = Progress { bytes: 80_000_000, ..wide };
         insta::assert_snapshot!(text(&full), @"1,234,567 states, depth 17, 25 % of 200,000 expanded, 80 MB, near the limit of 100 MB, 3.00 s");
         let random = Progress { states: 9, depth: 3, probes: 2, bytes: 400, elapsed, ..Progress::default() };
-        insta::assert_snapshot!(text(&random), @"9 states, depth 3, 2 probes, 400 bytes, 3.00 s");
+        insta::assert_snapshot!(text(&random), @"9 states, depth 3, 2 random walks, 400 bytes, 3.00 s");
     }
 }

@@ -29,7 +29,7 @@ impl Outcome {
         let new = |code, text: &str| Self { code, text: fit(&one_line(text), 1_000) };
         if let Some(today) = today.filter(|today| shows_failure(today)) {
             if let Some(warning) = doubt(today) {
-                let text = format!("undecided: {warning}: {}", verdict(today));
+                let text = format!("inconclusive: {warning}: {}", verdict(today));
                 return new(ExitCode::BudgetSpent, &text);
             }
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));
@@ -45,14 +45,17 @@ impl Outcome {
                     new(ExitCode::Success, "no longer fails: the test passes")
                 }
                 Ok(Reply::Nothing(failure)) => new(ExitCode::Violated, &format!("still fails: {failure}")),
-                Ok(_) => new(ExitCode::BudgetSpent, "undecided: the suite answered another question"),
-                Err(problem) => new(ExitCode::BudgetSpent, &format!("undecided: {problem}")),
+                Ok(_) => new(ExitCode::BudgetSpent, "inconclusive: the suite answered another question"),
+                Err(problem) => new(ExitCode::BudgetSpent, &format!("inconclusive: {problem}")),
             };
         }
         if shows_failure(old) {
             new(ExitCode::Success, "no longer fails on these events; search again to try other orders")
         } else {
-            new(ExitCode::BudgetSpent, "undecided: these events alone do not show the failure; search again")
+            new(
+                ExitCode::BudgetSpent,
+                "inconclusive: these events alone do not show the failure; search again",
+            )
         }
     }
 }

@@ -61,16 +61,19 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
             let event = sentence(old, stuck.step);
             let number = before + stuck.step;
             said.push(format!(
-                "replayed {ran} of {} with today's code: step {number}, {event}, cannot happen any more: {}",
+                "replayed {ran} of {} with your current code: step {number}, {event}, cannot happen any more: {}",
                 trace::model::label::count(old.steps.len(), "step"),
                 stuck.why
             ));
         }
         None if ran == old.steps.len() => {
-            said.push(format!("replayed all {} with today's code", trace::model::label::count(ran, "step")));
+            said.push(format!(
+                "replayed all {} with your current code",
+                trace::model::label::count(ran, "step")
+            ));
         }
         None => said.push(format!(
-            "replayed {ran} of {} with today's code: the handler fails in the last of them",
+            "replayed {ran} of {} with your current code: the handler fails in the last of them",
             trace::model::label::count(old.steps.len(), "step")
         )),
     }
@@ -232,8 +235,8 @@ fn verdicts(then: &Finding, now: &Finding) -> Option<String> {
     Some(if same {
         format!("it shows what was recorded: {}", text(now))
     } else if then.is_absence() && now.kind == EXPLORED {
-        format!("recorded was: {}; only the test can say whether it still is so", text(then))
+        format!("recorded: {}; only the test can say whether it still is so", text(then))
     } else {
-        format!("recorded was: {}; today: {}", text(then), text(now))
+        format!("recorded: {}; now: {}", text(then), text(now))
     })
 }

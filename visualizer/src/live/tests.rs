@@ -102,7 +102,7 @@ fn a_mistake_is_found_minimized_reordered_and_saved() {
     assert_eq!(compact(&saved), saved, "nothing is in it that it does not need");
     let opened = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap();
     insta::assert_snapshot!(opened.said.join("\n"), @r"
-    replayed all 5 steps with today's code
+    replayed all 5 steps with your current code
     every step does what was recorded
     it shows what was recorded: `texts are kept` is violated
     ");
@@ -496,7 +496,7 @@ fn events_after_the_saved_violation_are_not_those_of_the_test() {
     };
     assert!(!is_outside(&file));
     file.steps[last - 1].truth = file.steps[last].truth.clone();
-    assert!(is_outside(&file), "today's code gets past the recorded violation");
+    assert!(is_outside(&file), "your current code gets past the recorded violation");
 }
 
 #[test]

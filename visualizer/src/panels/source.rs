@@ -32,7 +32,7 @@ pub(super) fn rows(session: &Session, style: RowStyle) -> Vec<Row> {
     };
     if code::digest(&text) != site.digest {
         rows.extend(note(&format!(
-            "the file has changed; `{} replay` finds today's lines",
+            "the file has changed; `{} replay` finds the current lines",
             shell::program()
         )));
     }

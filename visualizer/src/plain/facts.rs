@@ -49,7 +49,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     }
     lines.extend(model.drift_needed());
     if file.search.found_len > file.event_count() {
-        let verb = if finding.is_absence() { "cut" } else { "shortened" };
+        let verb = if finding.is_absence() { "cut" } else { "minimized" };
         lines.push(format!("{verb} from {} steps", file.search.found_len));
     }
     let nodes =

@@ -54,7 +54,9 @@ impl Session {
         });
         let Opened { session, said, same, .. } = opened?;
         if let (None, Some(unsaved)) = (same, self.notebook.unsaved()) {
-            return Err(format!("today's code starts in another state, and {unsaved}; `save` them first"));
+            return Err(format!(
+                "your current code starts in another state, and {unsaved}; `save` them first"
+            ));
         }
         let Self { model, live, .. } = session;
         (self.model, self.live, self.builder) = (model, live, None);
@@ -65,11 +67,11 @@ impl Session {
         let (said, here) = (self.opening.join("; "), self.model.number(self.step()));
         match same {
             Some(same) if same == last => Ok(()),
-            Some(same) if same >= number => {
-                Err(format!("today's code differs after step {same}; repeat the command to continue: {said}"))
-            }
+            Some(same) if same >= number => Err(format!(
+                "your current code differs after step {same}; repeat the command to continue: {said}"
+            )),
             _ => Err(format!(
-                "today's code does not lead to the state of step {number} as it was saved, so look at step {here} and choose again: {said}"
+                "your current code does not lead to the state of step {number} as it was saved, so look at step {here} and choose again: {said}"
             )),
         }
     }
@@ -183,7 +185,7 @@ pub(crate) fn replay_around(
     trace.set_test(old.test());
     trace.set_stages(&old.stages());
     let mut said = vec![format!(
-        "replayed {} of {} events with today's code",
+        "replayed {} of {} events with your current code",
         trace.events().count(),
         old.events().count()
     )];

@@ -120,7 +120,7 @@ pub(crate) fn show(session: Session, options: Options) -> io::Result<Vec<String>
                 Effect::Redraw => screen.clear()?,
                 Effect::Suspend => screen.suspend()?,
                 Effect::GoLive => screen.lend(|| {
-                    let _nobody_reads = writeln!(io::stderr(), "replaying the trace with today's code");
+                    let _nobody_reads = writeln!(io::stderr(), "replaying the trace with your current code");
                     app.go_live();
                 })?,
                 Effect::Edit(path, line) => {

@@ -122,7 +122,7 @@ impl ExitCode {
             Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
             Self::Livelock => "livelock: a fair run never reaches a goal",
             Self::Vacuous => "--strict found a skipped field, or an invariant that applies to nothing",
-            Self::BudgetSpent => "inconclusive: depth, state, time or probe limit reached",
+            Self::BudgetSpent => "inconclusive: depth, state, time or random walk limit reached",
             Self::MemorySpent => "inconclusive: memory limit reached",
             Self::Canceled => "inconclusive: canceled",
             Self::Nondeterministic => "a handler is not deterministic",

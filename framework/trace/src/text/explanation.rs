@@ -181,7 +181,7 @@ impl Explanation {
         }
         if file.verdict.kind == "livelock" && file.search.found_len > file.event_count() {
             own.remarks.push(
-                "the trace is shortened: it leaves out deliveries and timeouts without a lasting effect"
+                "the trace is minimized: it leaves out deliveries and timeouts without a lasting effect"
                     .to_owned(),
             );
         }
@@ -421,9 +421,9 @@ mod tests {
     fn a_shortened_livelock_says_that_it_leaves_events_out() {
         let mut trace = sample::violated();
         (trace.verdict.kind, trace.verdict.round) = ("livelock".to_owned(), 2);
-        assert!(said(&trace, Path::new("")).contains("the trace is shortened"));
+        assert!(said(&trace, Path::new("")).contains("the trace is minimized"));
         trace.search.found_len = trace.steps.len();
-        assert!(!said(&trace, Path::new("")).contains("the trace is shortened"));
+        assert!(!said(&trace, Path::new("")).contains("the trace is minimized"));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::Recorder;
 use crate::model::state::State;
 
 /// The description of a picture for a supervisor.
-const PICTURE: &str = "the picture of the nodes";
+const PICTURE: &str = "the state table";
 
 impl Recorder<'_> {
     /// The rows of all nodes in a state, and none for steps yet; `None` if the system has no picture.

@@ -120,8 +120,8 @@ impl fmt::Display for Reduction {
         match self {
             Self::On { tuples } => write!(
                 f,
-                "dominated states were dropped; {} of local states checked",
-                tracefile::numbers::counted(*tuples, "tuple")
+                "dominated states were dropped; {} of node states checked",
+                tracefile::numbers::counted(*tuples, "combination")
             ),
             Self::Off { reason } => write!(f, "off: {reason}"),
         }

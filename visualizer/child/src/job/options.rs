@@ -247,7 +247,7 @@ options! { |job|
         traits: [CanBeGenerated],
         effect: job.switches.receivers.push(node),
     }
-    /// Deliver messages within groups only, such as `server1,server2|server3`
+    /// Deliver messages within groups only, such as `--partition 'server1,server2|server3'`
     "partition" => Partition(groups: Partition = switches::partition) {
         arg: valued(NETWORK, "GROUPS"),
         traits: [CanBeGenerated],

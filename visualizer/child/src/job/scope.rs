@@ -64,7 +64,7 @@ impl<'a> Scope<'a> {
             _ => "inconclusive".to_owned(),
         };
         if is_passed && lacks_liveness {
-            word.push_str(", but liveness is undecided");
+            word.push_str(", but liveness is inconclusive");
         }
 
         let finding = match self.extent {
@@ -147,7 +147,7 @@ impl<'a> Scope<'a> {
             lines.push(format!("not checked: {}", unchecked.join("; ")));
         }
         let in_verdict = usize::from(self.extent == Extent::All);
-        lines.extend(undecided.iter().skip(in_verdict).map(|reason| format!("not decided: {reason}")));
+        lines.extend(undecided.iter().skip(in_verdict).map(|reason| format!("inconclusive: {reason}")));
         if !results.coverage.symmetry.is_empty() {
             lines.push(format!("symmetry: {}", results.coverage.symmetry));
         }

@@ -106,7 +106,7 @@ fn a_pass_says_what_it_left_out() {
     let left_out = |check: Check| {
         let report = check.verbose().run();
         assert!(report.is_ok(), "{report}");
-        report.to_string().lines().find_map(|line| line.strip_prefix("  left out: ")).unwrap().to_owned()
+        report.to_string().lines().find_map(|line| line.strip_prefix("  not checked: ")).unwrap().to_owned()
     };
     let check = || Check::new(counter()).accept_bound();
     assert_eq!(left_out(check().max_depth(5)), "states beyond depth 5; crashes");

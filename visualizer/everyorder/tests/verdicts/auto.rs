@@ -236,7 +236,7 @@ fn the_report_covers_all_systems() {
     let report = dials(&["10", "many", "20"]).verbose().run();
     let text = report.to_string();
     assert!(report.is_ok() && text.contains("and exhausted 3"), "{text}");
-    assert!(text.contains("skipped 1 drawn system; the first: `--size many` is not a u32"), "{text}");
+    assert!(text.contains("skipped 1 generated system; the first: `--size many` is not a u32"), "{text}");
 
     assert_eq!(dials(&[]).strict().run().conclusion(), Conclusion::Vacuous);
     let report = dials(&["10", "20"]).max_states(4_000).accept_bound().strict().run();
@@ -318,7 +318,7 @@ fn a_generated_partition_does_not_replace_configured_links() {
 }
 
 #[test]
-#[should_panic = "the drawn option `--threads 2` is invalid: no such option can be drawn here"]
+#[should_panic = "the generated option `--threads 2` is invalid: no such option can be generated here"]
 fn an_option_that_does_not_describe_a_system_cannot_be_generated() {
     Check::of(&Varied("threads", "2"), Options::default()).auto().assert_ok();
 }

@@ -176,7 +176,7 @@ fn a_check_of_progress_claims_only_the_states_that_it_has_expanded() {
         let text = report.to_string();
         assert!(text.contains("freedom from deadlock after up to 1 event,"), "{report}");
         assert!(report.is_ok() && text.contains("checked up to depth 1: no deadlock"), "{report}");
-        assert!(text.contains("left out: states beyond depth 1; crashes;"), "{report}");
+        assert!(text.contains("not checked: states beyond depth 1; crashes;"), "{report}");
     }
     let endless = Check::new(counter().goal(at(0))).can_finish().max_depth(4).accept_bound().verbose().run();
     assert!(

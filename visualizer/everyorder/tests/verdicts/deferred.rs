@@ -78,7 +78,7 @@ fn a_pass_says_first_that_liveness_reached_its_limit() {
         let report = check.clone().run();
 
         assert!(
-            report.is_ok() && report.to_string().starts_with("passed, but liveness is undecided"),
+            report.is_ok() && report.to_string().starts_with("passed, but liveness is inconclusive"),
             "{report}"
         );
         assert!(report.left_out().contains(&Omission::Unchecked("eventually always below".to_owned())));

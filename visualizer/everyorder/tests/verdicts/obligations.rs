@@ -121,7 +121,7 @@ fn monitored(bug: Bug, last: u16) -> Check {
 fn list(report: &Report) -> Vec<String> {
     let text = report.to_string();
     let is_listed =
-        |line: &&str| ["checked", "open", "reached", "left out"].iter().any(|it| line.starts_with(it));
+        |line: &&str| ["checked", "open", "reached", "not checked"].iter().any(|it| line.starts_with(it));
     text.lines().filter_map(|line| line.strip_prefix("  ")).filter(is_listed).map(str::to_owned).collect()
 }
 
@@ -132,7 +132,7 @@ fn a_pass_lists_every_obligation() {
          no trap before `all clients are done`; no livelock before `all clients are done`",
         "checked exhaustively, with lazy clients: the same",
         "reached: goal `all clients are done`",
-        "left out: crashes; lost messages, for liveness",
+        "not checked: crashes; lost messages, for liveness",
     ];
     assert_eq!(list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().verbose().run()), expected);
 }

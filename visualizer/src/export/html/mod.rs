@@ -132,7 +132,7 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
         write!(
             out,
             ", {} from {}",
-            if verdict.is_absence() { "cut" } else { "shortened" },
+            if verdict.is_absence() { "cut" } else { "minimized" },
             file.search.found_len
         )?;
     }
