@@ -156,7 +156,7 @@ struct Bugs {
     /// Instead of the matrix, check that failures name an event in which the changed function ran
     #[arg(long, conflicts_with_all = ["out", "jobs", "fresh"])]
     locate: bool,
-    /// Instead of the matrix, measure the CPU time to each bug without a scenario, for BFS, random and guided search
+    /// Instead of the matrix, measure the CPU time to find each bug in generated systems, for BFS, random and guided search
     #[arg(long, conflicts_with_all = ["out", "fresh", "named", "locate"])]
     time_to_bug: bool,
     #[command(flatten)]

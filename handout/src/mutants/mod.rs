@@ -55,7 +55,7 @@ pub(crate) struct Mutants {
     /// Leave out the mutants that are argued to be correct, which take the longest
     #[arg(long)]
     skip_argued: bool,
-    /// Leave a mutant undecided after tests that take the reference this long; most kills are quick
+    /// Give up on a mutant once it has passed tests that take this long on the reference; most are killed early
     #[arg(long, value_name = "N")]
     seconds: Option<u16>,
     /// Only this number of them, chosen by the seed

@@ -26,9 +26,12 @@ pub(crate) fn definition() -> Command {
     Command::new("submit")
         .about(lab::about("submit"))
         .after_help(format!(
-            "Graders take the files under `student_files` in HANDOUT.json, new .rs files in `labs/<lab>/src` with their\n\
-             `mod` lines, and your `cargo lab choose`. These are compiled on a clean handout first; if that fails,\n\
-             nothing is packed. The same sources give the same bytes. Limits: {} a file, {} in all.",
+            "The archive contains:\n\
+             - the files listed under `student_files` in HANDOUT.json\n\
+             - your new .rs files in `labs/<lab>/src`, and the `mod` lines that declare them\n\
+             - the choice that you made with `cargo lab choose`\n\n\
+             Your files are first compiled in a clean copy of the handout. If that fails, nothing is packed.\n\
+             The same sources always give the same archive. Limits: {} per file, {} in all.",
             bytes(FILE_MAX as u64),
             bytes(ALL_MAX as u64),
         ))

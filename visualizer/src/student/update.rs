@@ -13,8 +13,8 @@ pub(crate) fn definition() -> Command {
     Command::new("update")
         .about(lab::about("update"))
         .after_help(
-            "The course's files are replaced with the new version's. Files under `student_files` in HANDOUT.json stay as they are once\n\
-             you have written in them, and so do files that you have added. Commit first; then `git diff` shows what changed.",
+            "The course's files are replaced with the new version's. Two kinds of files are kept: those that you added, \
+             and those under `student_files` in HANDOUT.json that you edited. Commit first; then `git diff` shows what changed.",
         )
         .arg(
             Arg::new("new")

@@ -34,34 +34,34 @@ struct Request {
 fn request(args: &[OsString]) -> Result<Request, clap::Error> {
     let number = value_parser!(u64).range(1..);
     let usual = Settings::default();
-    let matches =
-        Command::new("replay")
-            .bin_name(format!("{} replay", shell::program()))
-            .no_binary_name(true)
-            .about("Replay a recorded run, and check it against the model")
-            .max_term_width(100)
-            .after_help(ExitCode::table())
-            .arg(
-                valued("run", "DIR")
-                    .required(true)
-                    .value_parser(value_parser!(PathBuf))
-                    .help(format!("The folder that was given to `{} up`", shell::program())),
-            )
-            .arg(valued("check-every", "N").value_parser(number).help(format!(
-                "Check the invariants after this many events, not after {}",
-                usual.check_every
-            )))
-            .arg(
-                valued("steps", "N")
-                    .value_parser(number)
-                    .help(format!("Show this many events before a violation, not {}", usual.steps)),
-            )
-            .arg(
-                valued("trace", "FILE")
-                    .value_parser(value_parser!(PathBuf))
-                    .help("Path for the trace of a violation, instead of one in `target/traces/`"),
-            )
-            .try_get_matches_from(args)?;
+    let matches = Command::new("replay")
+        .bin_name(format!("{} replay", shell::program()))
+        .no_binary_name(true)
+        .about("Replay a recorded run, and check it against the model")
+        .max_term_width(100)
+        .after_help(ExitCode::table())
+        .arg(
+            valued("run", "DIR")
+                .required(true)
+                .value_parser(value_parser!(PathBuf))
+                .help(format!("The folder that was given to `{} up`", shell::program())),
+        )
+        .arg(
+            valued("check-every", "N")
+                .value_parser(number)
+                .help(format!("Check the invariants every N events [default: {}]", usual.check_every)),
+        )
+        .arg(
+            valued("steps", "N")
+                .value_parser(number)
+                .help(format!("Show this many events before a violation [default: {}]", usual.steps)),
+        )
+        .arg(
+            valued("trace", "FILE")
+                .value_parser(value_parser!(PathBuf))
+                .help("Path for the trace of a violation, instead of one in `target/traces/`"),
+        )
+        .try_get_matches_from(args)?;
     let steps = matches.get_one::<u64>("steps").and_then(|steps| usize::try_from(*steps).ok());
     Ok(Request {
         run: matches.get_one::<PathBuf>("run").cloned().unwrap_or_default(),
