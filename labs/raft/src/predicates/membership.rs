@@ -180,7 +180,7 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         let role = match node.role() {
             Role::Follower => return Outcome::holds(),
             Role::PreCandidate => "asks for votes",
-            Role::Candidate => "stands for election",
+            Role::Candidate => "starts an election",
             // A removed leader leads until it has announced the change, and perhaps until its next timer; until then it may
             // accept commands. That it steps down in the end is a goal.
             Role::Leader => "leads",

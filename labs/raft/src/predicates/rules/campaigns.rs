@@ -33,7 +33,7 @@ pub(super) fn pre_vote_comes_first(servers: &Servers<'_, '_>, number: usize) -> 
         && !is_quorum(servers.configuration(before), |voter| voter == server)
         && servers.has_option(number, "pre_vote");
     is_skipped.then(|| {
-        Breach::at(number, format!("{server} stood for election without a pre-vote (dissertation §9.6)"))
+        Breach::at(number, format!("{server} started an election without a pre-vote (dissertation §9.6)"))
     })
 }
 
@@ -219,7 +219,7 @@ pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Opti
     });
     let Some((at, answer)) = counted else {
         let reason =
-            format!("{server} stood for election with the pre-votes of {}: no majority", names(voters));
+            format!("{server} started an election with the pre-votes of {}: no majority", names(voters));
         return Some(Breach::at(number, format!("{reason} (dissertation §9.6)")));
     };
     let from = answer.address;

@@ -92,7 +92,7 @@ pub(super) fn voters_time_out(servers: &Servers<'_, '_>, number: usize) -> Optio
         path.events_at(server, number).rev().take_while(|at| servers.at(*at, server).is_some() && lacks(at));
     let alone = is_quorum(servers.configuration(state), |voter| voter == server);
     let reason = format!(
-        "{server} has no election timer after this step, so from event {number} on it can never stand for election (§5.2)"
+        "{server} has no election timer after this step, so from event {number} on it can never start an election (§5.2)"
     );
     Some(Breach::at(since.last().filter(|_| !alone)?, reason))
 }
