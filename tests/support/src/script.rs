@@ -32,14 +32,19 @@ pub struct Script {
 
 impl SearchTest {
     /// Returns the initial state of a lab's system, and adds the lab's invariants to the test. The options are those with which
-    /// `cargo lab explore` builds a system: `"--servers 3 --clients 1 --workload PUT:k:v"`.
+    /// `cargo lab explore` builds a system: `"--servers 3 --clients 1 --workload PUT:k:v"`. The lab's rules explain a failure, unless
+    /// the test sets [its own](Self::rules).
     ///
     /// # Errors
     ///
     /// When an option is invalid, or an `init` fails.
     pub fn lab(&mut self, lab: &dyn Lab, options: &str) -> Result<State, Failed> {
-        let scenario =
-            parse(lab, options).and_then(|options| lab.scenario(&options)).map_err(Failed::because)?;
+        let options = parse(lab, options).map_err(Failed::because)?;
+        let scenario = lab.scenario(&options).map_err(Failed::because)?;
+
+        if !self.has_own_rules {
+            self.context.rules = lab.rules(&options, &scenario.system);
+        }
         self.common.invariants.extend(scenario.invariants);
         self.common.step_invariants.extend(scenario.step_invariants);
         self.common.monitors.extend(scenario.monitors);
@@ -227,5 +232,58 @@ impl Script {
         let file = judge::save_trace(&mut failure, &self.context, &self.settings, &results, "script");
         failure.events.extend(file.iter().flat_map(|file| judge::events_of(&self.context, file)));
         failure.into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::predicate::Rule;
+    use framework::testing::{Lab, LabOptions, Scenario, System};
+
+    use crate::request::Request;
+    use crate::{Part, SearchTest, Test, child};
+
+    /// Has no nodes, and a rule that is named after the seed.
+    struct Ruled;
+
+    impl Lab for Ruled {
+        fn name(&self) -> &'static str {
+            "ruled"
+        }
+
+        fn about(&self) -> &'static str {
+            ""
+        }
+
+        fn rules(&self, options: &LabOptions, _: &System) -> Vec<Rule> {
+            vec![Rule::new(options.seed.to_string(), |_, _| None)]
+        }
+
+        fn scenario(&self, _: &LabOptions) -> Result<Scenario, String> {
+            Ok(Scenario {
+                system: System::new(),
+                invariants: Vec::new(),
+                step_invariants: Vec::new(),
+                monitors: Vec::new(),
+                goals: Vec::new(),
+            })
+        }
+    }
+
+    #[test]
+    fn a_test_has_the_rules_of_its_latest_lab_unless_it_sets_its_own() {
+        let any = Test::unit(1, "any", "", |_| Ok(()));
+        let mut test =
+            SearchTest::new(child::context(&Part::new("", "", ""), &any, Request::default(), None));
+        let rules_after = |test: &mut SearchTest, options: &str| {
+            assert!(test.lab(&Ruled, options).is_ok());
+            Vec::from_iter(test.context.rules.iter().map(|rule| rule.name().to_owned()))
+        };
+
+        assert_eq!(rules_after(&mut test, "--seed 1"), ["1"]);
+        assert_eq!(rules_after(&mut test, "--seed 2"), ["2"]);
+
+        test.rules(vec![Rule::new("own", |_, _| None)]);
+        assert_eq!(rules_after(&mut test, "--seed 3"), ["own"]);
     }
 }

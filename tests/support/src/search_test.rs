@@ -24,6 +24,8 @@ pub struct SearchTest {
     /// See [`lend_timers`](Self::lend_timers).
     pub(crate) disturbs: Option<Disturbs>,
     pub(crate) groups: Groups,
+    /// Whether [`rules`](Self::rules) was called.
+    pub(crate) has_own_rules: bool,
 }
 
 /// Given the start of a stage and a node, the states in which the timers of that node have done more than finish deferred work;
@@ -40,7 +42,7 @@ impl SearchTest {
             supervision: context.supervision,
             ..Settings::default()
         };
-        Self { context, common, disturbs: None, groups: Groups::default() }
+        Self { context, common, disturbs: None, groups: Groups::default(), has_own_rules: false }
     }
 
     /// The seed of random probes, and of all other random choices in the test.
@@ -102,6 +104,7 @@ impl SearchTest {
     /// Sets the rules that name the first wrong step if a later stage fails. They decide nothing.
     pub fn rules(&mut self, rules: Vec<Rule>) -> &mut Self {
         self.context.rules = rules;
+        self.has_own_rules = true;
         self
     }
 
