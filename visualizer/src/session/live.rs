@@ -338,7 +338,7 @@ impl Session {
             self.change_losses(is_needed, |tree| places.iter().for_each(|at| tree.lose(*at, message)))?;
         let lost = "is lost from here on, also for searches; a node may send it again";
         Ok(Done::message(match sends.len() {
-            0 => format!("{branch}{text} has arrived before, and cannot arrive once more"),
+            0 => format!("{branch}{text} is dropped, so it cannot arrive again"),
             1 => format!("{branch}{text} {lost}"),
             copies => format!("{branch}each of {copies} copies of {text} {lost}"),
         }))
