@@ -61,7 +61,8 @@ fn heading(class: &Class, at: usize, students: &[Student], roster: Option<&Roste
         text += &format!("The work below earns {computed} of {most}; the course staff decide the grade.\n");
     }
     if most != all.to_string() {
-        text += &format!("Before scaling, the work has {earned} of {all}. The points below are unscaled.\n");
+        text +=
+            &format!("Unscaled, after any penalties: {earned} of {all}. The points below are unscaled.\n");
     }
     Heading { text, counted }
 }
