@@ -102,7 +102,8 @@ impl Failing<'_> {
             }
         }
         // The tables of symptoms: of the lab, and of all labs.
-        for page in [format!("labs/{}/README.md", self.run.lab), "README.md".to_owned()] {
+        let of_lab = |page: &str| format!("labs/{}/{page}", self.run.lab);
+        for page in [of_lab("docs/properties.md"), of_lab("README.md"), "README.md".to_owned()] {
             let Ok(text) = portable::read_text(self.root.join(&page)) else { continue };
             for (sign, advice) in text.lines().filter_map(row) {
                 let names = codes(sign, "`", "`").chain(codes(sign, "*", "*"));
@@ -182,10 +183,14 @@ fn symptoms(page: &str) -> Vec<Symptom<'_>> {
     found
 }
 
-/// Returns the two cells of a row of a table.
+/// Returns the symptom and the advice in a row of a table of symptoms, or of an index of properties.
 fn row(line: &str) -> Option<(&str, &str)> {
-    let (sign, advice) = line.strip_prefix("| ")?.strip_suffix(" |")?.split_once(" | ")?;
-    (!advice.contains(" | ")).then_some((sign, advice))
+    let cells = Vec::from_iter(line.strip_prefix("| ")?.strip_suffix(" |")?.split(" | "));
+    match cells[..] {
+        [sign, advice] => Some((sign, advice)),
+        [sign, _meaning, part, advice] if part.parse::<u8>().is_ok() => Some((sign, advice)),
+        _ => None,
+    }
 }
 
 /// Returns the words between two marks.
@@ -291,6 +296,21 @@ mod tests {
         stub.message = Some("not yet implemented: part 2: vote (docs/part2.md)".to_owned());
         let said = hints(&stub, None);
         assert!(said.contains("Something is not written yet. part 2: vote (docs/part2.md)"), "{said}");
+    }
+
+    #[test]
+    fn a_property_leads_to_its_row_in_the_index() {
+        let dir = workspace();
+        let index = "| `leader append-only` | It keeps its entries. | 3 | AppendEntries |\n";
+        fs::write(dir.path().join("labs/raft/docs/properties.md"), index).unwrap();
+
+        let run = Header { lab: "raft".to_owned(), ..Header::default() };
+        let record = record("t14_search_x", "violated", Some("leader append-only"));
+        let failing = Failing { root: dir.path(), suite: "part2", run: &run, record: &record, trace: None };
+        assert_eq!(
+            failing.symptoms(),
+            ["labs/raft/docs/properties.md says, of `leader append-only`: look at AppendEntries."]
+        );
     }
 
     /// In a handout some pages are left out.
