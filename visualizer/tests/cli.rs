@@ -126,11 +126,11 @@ fn errors_go_to_the_error_stream() {
     assert!(err.starts_with("error: cannot read `") && err.contains("nowhere.json`"), "{err}");
 }
 
-/// The README shows the end of the demo's output.
+/// The guide to failures shows the end of the demo's output.
 #[test]
-fn the_readme_shows_what_the_demo_prints() {
-    let readme = include_str!("../../README.md");
-    let shown = readme.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+fn the_manual_shows_what_the_demo_prints() {
+    let guide = include_str!("../../docs/failures.md");
+    let shown = guide.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
     let demo = include_str!("snapshots/cli__the_demo_explains_the_mistake_within_one_screen.snap");
     // The numbers differ from run to run, and dots replace the first events.
     for line in shown.lines().filter(|line| !line.contains("states/s") && !line.contains('…')) {

@@ -62,7 +62,7 @@ fn heading(class: &Class, at: usize, students: &[Student], roster: Option<&Roste
     }
     if most != all.to_string() {
         text +=
-            &format!("Unscaled, after any penalties: {earned} of {all}. The points below are unscaled.\n");
+            &format!("Unscaled, after any adjustments: {earned} of {all}. The points below are unscaled.\n");
     }
     Heading { text, counted }
 }

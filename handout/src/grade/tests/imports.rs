@@ -84,6 +84,6 @@ fn feedback_has_the_points_of_the_gradebook() {
     insta::assert_snapshot!(text.split("\n\n").next().unwrap(), @"
     a_1: 75 of 100 points
     Another upload counts instead of this one: b_2
-    Unscaled, after any penalties: 30 of 40. The points below are unscaled.
+    Unscaled, after any adjustments: 30 of 40. The points below are unscaled.
     ");
 }
