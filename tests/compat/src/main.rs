@@ -3,6 +3,7 @@
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
 mod fifth;
+mod sixth;
 #[macro_use]
 mod third;
 // It comes last, since it uses the macros of the others.
@@ -117,6 +118,16 @@ fn main() -> ExitCode {
         Ok("votes") => return everyorder::main(&fifth::votes::VOTES),
         Ok("reductions") => {
             fifth::progress::resume();
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("lossy") => {
+            sixth::progress::resume_lossy();
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("foreign") => {
+            sixth::progress::resume_foreign();
             println!("all answers are as released");
             return ExitCode::SUCCESS;
         }

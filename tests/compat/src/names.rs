@@ -22,3 +22,7 @@ mod fourth {
 mod fifth {
     mod api;
 }
+
+mod sixth {
+    mod api;
+}

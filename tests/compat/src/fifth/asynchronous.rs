@@ -57,9 +57,9 @@ fn model() -> Model {
     )
 }
 
-fn stored_trace() -> TraceFile {
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat/892dd6c7.tar.gz");
-    let output = Command::new("tar").args(["-xzOf", archive, "async.json"]).output().unwrap();
+fn stored_trace(release: &str) -> TraceFile {
+    let archive = format!("{}/../../tests/compat/{release}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let output = Command::new("tar").args(["-xzOf", &archive, "async.json"]).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     TraceFile::parse(Path::new("async.json"), &output.stdout).unwrap()
 }
@@ -76,7 +76,16 @@ fn effects(file: &TraceFile) -> Vec<Vec<String>> {
 
 #[test]
 fn the_stored_trace_replays_as_it_was_recorded() {
-    let file = stored_trace();
+    assert_replays("892dd6c7");
+}
+
+#[test]
+fn the_trace_of_the_sixth_release_replays_as_it_was_recorded() {
+    assert_replays("889adbf7");
+}
+
+fn assert_replays(release: &str) {
+    let file = stored_trace(release);
     assert_eq!(file.steps.len(), 11);
 
     let ground = replayer::Ground {
