@@ -6,11 +6,12 @@ use std::{fs, io};
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
 
-use super::source::{PACKAGES, Source};
+use super::source::Source;
 use crate::notices::{PACKAGE_PREFIX, profile};
 
-/// The names that cargo forbids for a program, and those of the project's direct dependencies.
-const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
+/// The names that cargo forbids for a program, those of the project's direct dependencies, and those in its profile.
+const RESERVED: [&str; 8] =
+    ["build", "deps", "examples", "incremental", "everyorder", "serde", "framework", "search"];
 
 /// A protocol with a bug, and what its project needs.
 struct Template {
@@ -101,7 +102,7 @@ fn name<'a>(folder: &'a Path, template: &Template) -> Result<&'a str, String> {
         ));
     }
     let is_dependency = template.dependencies.starts_with(&format!("{name} ="));
-    if RESERVED.contains(&name) || is_dependency || PACKAGES.contains(&name) {
+    if RESERVED.contains(&name) || is_dependency {
         return Err(format!("cargo or a dependency uses the name `{name}`; choose another"));
     }
     Ok(name)
@@ -111,6 +112,7 @@ fn create(folder: &Path, name: &str, Source { keys, patch }: &Source, template: 
     let prefix = if patch.is_empty() { "" } else { PACKAGE_PREFIX };
     let optimized: String =
         template.optimized.iter().map(|name| format!("{prefix}{name}.opt-level = 2\n")).collect();
+    // Its version differs from ours: a lock file cannot have two local packages with the same name and version.
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,

@@ -7,31 +7,6 @@ use serde_json::Value;
 
 use crate::notices::PACKAGE_PREFIX;
 
-/// The packages of this project that `everyorder` depends on.
-pub(super) const PACKAGES: &[&str] = &[
-    "asynchronous",
-    "child",
-    "deploy",
-    "driver",
-    "explainer",
-    "foreign",
-    "format",
-    "framework",
-    "isolation",
-    "lab",
-    "models",
-    "portable",
-    "replayer",
-    "runner",
-    "search",
-    "shell",
-    "supervisor",
-    "tools",
-    "trace",
-    "tracefile",
-    "visualizer",
-];
-
 /// The parts of a manifest that name a source.
 pub(super) struct Source {
     /// The keys of the dependency.
@@ -63,7 +38,7 @@ impl Source {
         let mut patch = String::new();
         if folder.join("Cargo.toml.orig").is_file() {
             patch.push_str("\n# These packages are not published.\n[patch.crates-io]\n");
-            for name in PACKAGES.iter().map(|name| format!("{PACKAGE_PREFIX}{name}")) {
+            for name in inner_packages(&folder)? {
                 let package = folder.with_file_name(format!("{name}-{}", env!("CARGO_PKG_VERSION")));
                 if !package.is_dir() {
                     return Err(format!(
@@ -90,6 +65,16 @@ impl Source {
         let (url, commit) = entry.split_once(" (git+")?.1.rsplit_once(")\"")?.0.rsplit_once('#')?;
         Some(Self::git(url.split('?').next()?, Some(commit)))
     }
+}
+
+/// Returns the packages of this project that an unpacked `everyorder` depends on, according to its lock file.
+fn inner_packages(folder: &Path) -> Result<Vec<String>, String> {
+    let path = folder.join("Cargo.lock");
+    let lock =
+        portable::read_text(&path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
+
+    let names = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
+    Ok(names.filter(|name| name.starts_with(PACKAGE_PREFIX)).map(str::to_owned).collect())
 }
 
 /// Quotes a text for TOML, which accepts JSON's escapes.
