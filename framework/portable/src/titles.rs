@@ -1,7 +1,7 @@
 //! Plain titles for the released names of the labs' properties, rules and stages.
 //!
 //! Those names are identifiers: traces, results and users' tests contain them. So files and JSON keep them, and text for people has the
-//! titles. Any other name is its own title.
+//! titles. Any other name is its own title. Code that may see a user's names asks `trace::titles::Names` instead.
 
 mod table;
 

@@ -198,6 +198,12 @@ pub trait Lab: Send + Sync {
         false
     }
 
+    /// Whether this is a lab of the course, whose released names are shown by their titles.
+    #[doc(hidden)]
+    fn has_titles(&self) -> bool {
+        false
+    }
+
     /// Summarizes a node for people who watch a running cluster. By default, these are its short fields.
     fn summary(&self, own: Address, node: &dyn AnyNode) -> Summary {
         let _ = own;

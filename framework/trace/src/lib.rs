@@ -28,8 +28,8 @@ pub mod model;
 pub mod question;
 pub mod sample;
 pub mod text;
+#[doc(hidden)]
+pub mod titles;
 
 pub use model::Model;
-#[doc(hidden)]
-pub use portable::titles;
 pub use tracefile::{TraceFile, TraceFileError, file, numbers, values};

@@ -25,6 +25,10 @@ impl Lab for ClientServer {
         "clientserver"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 1: a key-value store that executes every command exactly once"
     }

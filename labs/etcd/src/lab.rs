@@ -31,6 +31,10 @@ impl Lab for Etcd {
         "etcd"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "A store with the API of etcd, on top of the Raft of lab 3"
     }

@@ -29,6 +29,10 @@ impl Lab for Paxos {
         "paxos"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 3: a key-value store replicated by Paxos"
     }

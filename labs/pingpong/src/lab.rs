@@ -19,6 +19,10 @@ impl Lab for PingPong {
         "pingpong"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 0: clients that ping a server until it answers"
     }

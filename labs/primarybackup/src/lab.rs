@@ -25,6 +25,10 @@ impl Lab for PrimaryBackup {
         "primarybackup"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 2: a key-value store with a primary and a backup"
     }

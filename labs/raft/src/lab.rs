@@ -36,6 +36,10 @@ impl Lab for Raft {
         "raft"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 3: a key-value store replicated by Raft"
     }

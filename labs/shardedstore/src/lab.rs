@@ -32,6 +32,10 @@ impl Lab for ShardedStore {
         "shardedstore"
     }
 
+    fn has_titles(&self) -> bool {
+        true
+    }
+
     fn about(&self) -> &'static str {
         "Lab 4: a sharded key-value store"
     }

@@ -12,7 +12,7 @@ use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use search::{Disk, Query, Results, Search, Settings, Start, Strategy, Syntax, Verdict};
-use trace::titles;
+use trace::titles::{self, Names};
 
 use crate::drawn::{self, Prepared, Systems};
 use crate::model::Model;
@@ -67,6 +67,7 @@ pub struct Check {
     systems: Rc<[Prepared]>,
     /// The warnings about the options of its protocol.
     warnings: Vec<String>,
+    names: Names,
 }
 
 // The method for each option of the command. A new option does not compile until it has one, or is listed among those without.
@@ -118,6 +119,7 @@ impl Check {
             foreign: None,
             systems: Rc::default(),
             warnings: Vec::new(),
+            names: Names::AsWritten,
         }
     }
 
@@ -149,7 +151,13 @@ impl Check {
             Err(panicked) => panic!("{panicked}"),
         };
         let systems = drawn::prepare(protocol, &given, &options).into();
-        Self { job: Job::of(protocol, options, setup), foreign: None, systems, warnings }
+        Self {
+            job: Job::of(protocol, options, setup),
+            foreign: None,
+            systems,
+            warnings,
+            names: Names::of_lab(protocol),
+        }
     }
 
     /// A check of [foreign nodes](::foreign), which audits their views and confirms each counterexample on new objects. `build` is
@@ -379,7 +387,7 @@ impl Check {
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
         settings.progress.get_or_insert_with(|| {
-            notices::progress(name.clone(), Arc::clone(running.insert(Arc::default())))
+            notices::progress(name.clone(), Arc::clone(running.insert(Arc::default())), self.names)
         });
 
         let system = &self.job.setup.scenario.system;
@@ -401,7 +409,8 @@ impl Check {
         };
 
         answer.report.warnings.append(&mut self.warnings);
-        let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods);
+        answer.record_names(self.names);
+        let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods, self.names);
         for note in foreign.and_then(|foreign| foreign.first_notes.into_inner()).unwrap_or_default() {
             if answer.report.notes.contains(&note) && !summary.notes.contains(&note) {
                 summary.notes.push(note);

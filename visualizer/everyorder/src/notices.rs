@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Once, PoisonError};
 
 use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
-use trace::titles::with_titles;
+use trace::titles::Names;
 
 /// The prefix that packaging gives to the names of the inner crates.
 pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
@@ -52,7 +52,7 @@ pub(crate) fn passed(name: &str, report: &str) {
 }
 
 /// Prints whole lines with the test's name, since tests run side by side. `running` describes the present search.
-pub(crate) fn progress(name: String, running: Arc<Mutex<String>>) -> ProgressCallback {
+pub(crate) fn progress(name: String, running: Arc<Mutex<String>>, names: Names) -> ProgressCallback {
     let last = AtomicU64::new(0);
     Arc::new(move |progress| {
         let interval = progress.elapsed.as_secs() / INTERVAL;
@@ -65,7 +65,7 @@ pub(crate) fn progress(name: String, running: Arc<Mutex<String>>) -> ProgressCal
                 Some(seconds(progress.elapsed)),
             ];
             let line = facts.into_iter().flatten().collect::<Vec<_>>().join(", ");
-            let search = with_titles(&running.lock().unwrap_or_else(PoisonError::into_inner));
+            let search = names.show(&running.lock().unwrap_or_else(PoisonError::into_inner));
             let _closed = writeln!(io::stderr(), "{name}: {search}: {line}");
         }
     })

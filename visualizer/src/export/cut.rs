@@ -2,6 +2,7 @@
 
 use trace::Model;
 use trace::file::{EXPLORED, Finding, Network, TraceFile};
+use trace::titles::Names;
 
 use crate::live::doubt::{doubt, set_finding};
 use crate::live::tree::Tree;
@@ -76,7 +77,9 @@ impl Cut {
                 earlier.notes.iter_mut().for_each(|note| note.by.clear());
                 trace.set_earlier(Some(&earlier));
             }
+            let names = Names::of_trace(&trace);
             trace.origin.command.clear();
+            names.record(&mut trace);
         }
         // Values to which only the missing parts referred are left out, too.
         Ok(crate::live::compact(&trace))

@@ -11,7 +11,6 @@ use trace::model::Model;
 use trace::model::line::{Line, Role};
 use trace::model::pending::is_shown_lost;
 use trace::model::spacetime::{Marks, abbreviations, is_duplicate, lost_text};
-use trace::titles::{stage_title, with_titles};
 
 use super::markup::Escaped;
 use super::{ExportError, Output};
@@ -92,7 +91,7 @@ pub(super) fn verdict(model: &Model) -> String {
     format!(
         "{}: {}{}",
         verdict.kind.replace('-', " "),
-        with_titles(verdict.subject()),
+        model.names().show(verdict.subject()),
         doubt.unwrap_or_default()
     )
 }
@@ -102,8 +101,10 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
     let look = ALONE.fitting(model, &marks);
     let title = title(model, name);
     let longest = (0..=model.len()).map(|step| label(model, step).width()).max();
-    let names =
-        model.stages().iter().map(|stage| stage_title(&stage.name).chars().count().min(LABEL_MAX) * 21 / 20);
+    let names = model
+        .stages()
+        .iter()
+        .map(|stage| model.names().show_stage(&stage.name).chars().count().min(LABEL_MAX) * 21 / 20);
     let labels = (names.fold(longest.unwrap_or_default(), usize::max) + 2) * CHARACTER / 10;
     let heading = title.chars().count().min(LABEL_MAX) * CHARACTER / 10 + 24;
     let (width, height) = ((look.lanes_width(model) + labels).max(heading), look.height(model));

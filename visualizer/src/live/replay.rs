@@ -5,7 +5,7 @@ use trace::file::{Finding, Happening, MessageId, NodeState, Step, TraceFile, Tru
 use trace::model::Model;
 use trace::model::diff::{FieldChange, Sign, changes, timer_changes};
 use trace::question::Stuck;
-use trace::titles::with_titles;
+use trace::titles::Names;
 
 use super::splice::Splice;
 use super::tree::Tree;
@@ -92,7 +92,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     let now = tree.finding(0, &today);
     // The test says the rest.
     if old.test().is_none() || super::shows_failure(old) {
-        said.extend(verdicts(&old.verdict, &now));
+        said.extend(verdicts(&old.verdict, &now, Names::of_trace(old)));
     }
     let same = same_start.then(|| differing.unwrap_or(ran));
     if !same_start {
@@ -112,6 +112,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     today.search = old.search.clone();
     today.origin = old.origin.clone();
     today.set_test(old.test());
+    Names::of_trace(old).record(&mut today);
     today.set_stages(&old.stages());
     Compared {
         file: today,
@@ -220,10 +221,10 @@ fn step_differences(file: &TraceFile, now: &Step, then: &Step) -> Vec<String> {
 }
 
 /// Compares the recorded finding with today's.
-fn verdicts(then: &Finding, now: &Finding) -> Option<String> {
+fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
     let text = |finding: &Finding| match finding.kind.as_str() {
-        "goal-found" => format!("`{}` holds", with_titles(&finding.name)),
-        "violated" => format!("`{}` is violated", with_titles(&finding.name)),
+        "goal-found" => format!("`{}` holds", names.show(&finding.name)),
+        "violated" => format!("`{}` is violated", names.show(&finding.name)),
         EXPLORED => "nothing is violated".to_owned(),
         kind => kind.replace('-', " "),
     };

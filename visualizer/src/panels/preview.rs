@@ -36,7 +36,7 @@ pub(super) fn rows(preview: &Preview, style: RowStyle) -> Vec<Row> {
         {
             let (sign, role) =
                 if row.is_broken(1) { (style.no(), Role::Bad) } else { (style.yes(), Role::Good) };
-            push(Line::of(role, format!("{sign} {} would become {after}", row.title())));
+            push(Line::of(role, format!("{sign} {} would become {after}", model.title(row))));
         }
     }
     for id in &happened.sent {

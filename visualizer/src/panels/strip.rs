@@ -29,7 +29,7 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
     let is_wrong = session.wrong_step() == Some(session.step());
     let (right, role) = match broken.first() {
         _ if is_wrong => (format!("  {} the first wrong step ", style.no()), Role::Bad),
-        Some(row) => (format!("  {} {} ", style.no(), row.title()), Role::Bad),
+        Some(row) => (format!("  {} {} ", style.no(), model.title(row)), Role::Bad),
         None if model.file().verdict.kind == "goal-found" && session.step() == model.len() => {
             (format!("  {} goal ", style.yes()), Role::Good)
         }
@@ -91,7 +91,7 @@ fn name(session: &Session, number: usize, style: RowStyle) -> Line {
     let explained = if style.is_ascii() { ">" } else { "▸" };
     let mut line = Line::of(Role::Strong, if number == session.cursor.predicate { explained } else { " " });
     line.append(sign(row, session.step(), style));
-    line.push(Role::Plain, format!(" {}  ", row.title()));
+    line.push(Role::Plain, format!(" {}  ", session.model().title(row)));
     line
 }
 
@@ -122,7 +122,7 @@ fn with_others(session: &Session, style: RowStyle) -> Line {
         signs.append(sign.clone());
         named.push(Role::Plain, "  ");
         named.append(sign);
-        named.push(Role::Plain, format!(" {}", row.title()));
+        named.push(Role::Plain, format!(" {}", session.model().title(row)));
     }
     if others.is_empty() {
         return line(session, session.cursor.predicate, 0, style);

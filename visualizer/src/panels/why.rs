@@ -218,7 +218,7 @@ fn verdict(model: &Model, row: &PredicateRow, why: &Why, style: RowStyle) -> Lin
         None => ("?", Role::Dim),
     };
     let mut line = Line::of(role, style.sign(&format!("{sign} "), ""));
-    line.push(Role::Strong, format!("{}{}", style.sign(kind, ""), row.title()));
+    line.push(Role::Strong, format!("{}{}", style.sign(kind, ""), model.title(row)));
 
     let truth = truth_text(why.holds);
     let now = style.step(model.number(why.step));

@@ -9,7 +9,6 @@ use trace::model::predicates::PredicateRow;
 use trace::model::tree::{self, Fold};
 use trace::model::{Model, label, spacetime};
 use trace::text;
-use trace::titles::with_titles;
 
 use crate::live::doubt::doubt;
 use crate::panels::{self, Row, RowStyle, order_text};
@@ -41,11 +40,11 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
         lines.push(format!(
             "{} {place} step {at}: {}",
             finding.kind.replace('-', " "),
-            with_titles(finding.subject())
+            model.names().show(finding.subject())
         ));
     }
     if !finding.reason.is_empty() {
-        lines.push(format!("reason: {}", with_titles(&finding.reason)));
+        lines.push(format!("reason: {}", model.names().show(&finding.reason)));
     }
     lines.extend(model.drift_needed());
     if file.search.found_len > file.event_count() {
@@ -143,7 +142,11 @@ fn invariants(model: &Model, step: usize) -> Vec<String> {
     }
     let lines = broken.into_iter().map(|row| {
         let reason = row.truth.get(step).map(|truth| truth.reason.as_str()).unwrap_or_default();
-        format!("  invariant false: {}{}{reason}", row.title(), if reason.is_empty() { "" } else { ": " })
+        format!(
+            "  invariant false: {}{}{reason}",
+            model.title(row),
+            if reason.is_empty() { "" } else { ": " }
+        )
     });
     lines.chain(doubt(model.file()).map(|warning| format!("  {warning}"))).collect()
 }
@@ -197,7 +200,7 @@ pub(super) fn preview(session: &Session) -> Vec<String> {
         if let (Some(before), Some(after)) = (row.holds(0), row.holds(1))
             && before != after
         {
-            lines.push(format!("  {} would become {after}", row.title()));
+            lines.push(format!("  {} would become {after}", model.title(row)));
         }
     }
     lines

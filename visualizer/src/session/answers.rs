@@ -61,7 +61,8 @@ impl Session {
                 })
             }
             (Then::Take { at }, Reply::Ran { trace, .. }) => self.adopt(at, &trace),
-            (Then::Preview { at, event, label }, Reply::Ran { trace, .. }) => {
+            (Then::Preview { at, event, label }, Reply::Ran { mut trace, .. }) => {
+                self.model.names().record(&mut trace);
                 self.check_same(at, &trace)?;
                 let model = Model::new(TraceFile::clone(&trace));
                 let mut steps = self.model.file().steps[..at].to_vec();
@@ -92,7 +93,7 @@ impl Session {
                 Live::of(&mut self.live)?.orders = orders;
                 self.cursor.panel = Panel::Why;
                 let holds = self.why().holds;
-                let name = &self.model.predicates()[self.cursor.predicate].title();
+                let name = &self.model.title(&self.model.predicates()[self.cursor.predicate]);
                 Ok(Done::message(orders_summary(name, holds, &results)))
             }
             (then, Reply::Nothing(why)) => {

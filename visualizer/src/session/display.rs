@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use trace::model::field::{Field, Found};
 use trace::model::tree::{self, Fold, Folds, TreeRow};
+use trace::titles::Names;
 
 use super::action::Panel;
 use super::{Done, Session, number};
@@ -84,12 +85,15 @@ impl Session {
             let wanted = argument.to_lowercase();
             let fits = |text: &str| text.to_lowercase().contains(&wanted);
             let by_name = rows.iter().position(|row| fits(&row.name));
-            by_name.or_else(|| rows.iter().position(|row| fits(&row.title()))).ok_or_else(|| {
-                let names: Vec<String> = rows.iter().map(|row| format!("`{}`", row.title())).collect();
-                format!("unknown predicate `{argument}`; the predicates are {}", names.join(", "))
-            })?
+            by_name.or_else(|| rows.iter().position(|row| fits(&Names::Titled.show(&row.name)))).ok_or_else(
+                || {
+                    let names: Vec<String> =
+                        rows.iter().map(|row| format!("`{}`", self.model.title(row))).collect();
+                    format!("unknown predicate `{argument}`; the predicates are {}", names.join(", "))
+                },
+            )?
         };
-        let message = format!("now explaining `{}`", rows[next].title());
+        let message = format!("now explaining `{}`", self.model.title(&rows[next]));
         self.cursor.predicate = next;
         Ok(Done::message(message))
     }

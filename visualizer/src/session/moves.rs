@@ -117,9 +117,11 @@ impl Session {
             flips.iter().rev().find(|flip| **flip < here)
         };
         let which = if forward { "later" } else { "earlier" };
-        let flip = *found.ok_or_else(|| format!("`{}` does not change at any {which} step", row.title()))?;
+        let flip = *found
+            .ok_or_else(|| format!("`{}` does not change at any {which} step", self.model.title(row)))?;
         let text = if row.holds(flip) == Some(true) { "true" } else { "false" };
-        let message = format!("`{}` becomes {text} at step {}", row.title(), self.model.number(flip));
+        let message =
+            format!("`{}` becomes {text} at step {}", self.model.title(row), self.model.number(flip));
         self.jump_to(flip);
         Ok(Done::message(message))
     }

@@ -405,7 +405,8 @@ fn why(app: &mut App, buffer: &mut Buffer, rect: Rect) {
     if rect.height == 0 {
         return;
     }
-    let name = app.session.model().predicates()[app.session.cursor.predicate].title();
+    let model = app.session.model();
+    let name = model.title(&model.predicates()[app.session.cursor.predicate]);
     let mut inner = rect;
     if rect.height >= 5 {
         let set = if app.options.ascii { ASCII_BORDER } else { border::PLAIN };

@@ -3,6 +3,7 @@
 use super::Model;
 use crate::file::EXPLORED;
 use crate::file::{BlamedField, PredicateInfo, PredicateKind, TraceFile, Truth};
+use crate::titles::Names;
 
 /// A predicate with its truth in every state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,12 +19,6 @@ pub struct PredicateRow {
 }
 
 impl PredicateRow {
-    /// Its name as people see it.
-    #[doc(hidden)]
-    pub fn title(&self) -> String {
-        crate::titles::with_titles(&self.name)
-    }
-
     /// Whether it holds after a step; `None` if unknown.
     pub fn holds(&self, step: usize) -> Option<bool> {
         self.truth.get(step)?.holds
@@ -117,6 +112,18 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
 }
 
 impl Model {
+    /// The way in which its names are shown.
+    #[doc(hidden)]
+    pub fn names(&self) -> Names {
+        Names::of_trace(&self.file)
+    }
+
+    /// The name of a predicate as people see it.
+    #[doc(hidden)]
+    pub fn title(&self, row: &PredicateRow) -> String {
+        self.names().show(&row.name)
+    }
+
     /// The first step that shows the finding; the last step if that is unknown.
     pub fn first_violation(&self) -> usize {
         self.first_violation

@@ -5,7 +5,6 @@ use std::sync::OnceLock;
 
 use super::Model;
 use crate::file::{Earlier, Mark, MessageId, Note, Stage, Start, TraceFile};
-use crate::titles::stage_title;
 
 impl Model {
     /// The model of a file from the initial state on, if the file has the [effects of its history](TraceFile::earlier); otherwise as
@@ -99,13 +98,13 @@ impl Model {
     /// [`chapter_after`](Self::chapter_after) as people see it.
     #[doc(hidden)]
     pub fn title_after(&self, step: usize) -> Option<String> {
-        Some(stage_title(self.chapter_after(step)?).into_owned())
+        Some(self.names().show_stage(self.chapter_after(step)?).into_owned())
     }
 
     /// [`chapter_of`](Self::chapter_of) as people see it.
     #[doc(hidden)]
     pub fn title_of(&self, step: usize) -> Option<String> {
-        Some(stage_title(self.chapter_of(step)?).into_owned())
+        Some(self.names().show_stage(self.chapter_of(step)?).into_owned())
     }
 
     /// The name of the stage that begins after a step.

@@ -13,7 +13,6 @@ use crate::model::Model;
 use crate::model::culprit::Culprit;
 use crate::model::line::{Line, Role};
 use crate::model::picture::Room;
-use crate::titles::with_titles;
 
 /// The largest number of source locations.
 const PLACES_MAX: usize = 3;
@@ -201,7 +200,7 @@ impl Explanation {
             own.remarks.splice(..0, first);
         }
         for text in own.remarks.iter_mut().chain([&mut own.sentence]) {
-            *text = with_titles(text);
+            *text = model.names().show(text);
         }
         Some(own)
     }

@@ -17,6 +17,7 @@ const OUTSIDE: &str = "outside";
 const LINKS: &str = "links";
 const WRONG: &str = "wrong";
 const CODE: &str = "code";
+const TITLES: &str = "titles";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
 const CODE_MAX: usize = 320 << 10;
 /// The largest number of locations of one event.
@@ -237,6 +238,18 @@ impl TraceFile {
     /// Records whether the trace is [outside](Self::is_outside) those settings.
     pub fn set_outside(&mut self, outside: bool) {
         self.set_optional(OUTSIDE, outside.then_some(true), usize::MAX);
+    }
+
+    /// Whether its names are shown by the course's titles, if it says so.
+    #[doc(hidden)]
+    pub fn has_titles(&self) -> Option<bool> {
+        self.unknown.get(TITLES)?.as_bool()
+    }
+
+    /// Records whether it [has titles](Self::has_titles).
+    #[doc(hidden)]
+    pub fn set_has_titles(&mut self, has_titles: bool) {
+        self.unknown.insert(TITLES.to_owned(), has_titles.into());
     }
 
     /// The first event that broke an explaining rule, if the trace has that event.

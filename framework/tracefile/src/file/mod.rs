@@ -8,7 +8,7 @@
 //! | 1 | nodes, messages, timers, durable state, the finding |
 //! | 2 | predicates and their truth in every state, crashes and restarts, what handlers logged, notes and bookmarks |
 //!
-//! The optional fields `test`, `outside`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages` and `disabled` need no new version.
+//! The optional fields `test`, `outside`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages`, `disabled` and `titles` need no new version.
 //!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 

@@ -30,6 +30,8 @@ fn the_schema_is_current() {
     properties["earlier"] = earlier.into();
     properties["stages"] = stages.into();
     properties["disabled"] = disabled.into();
+    let titles = "Whether names are shown by the course's titles. If it is missing, the origin decides.";
+    properties["titles"] = serde_json::json!({ "description": titles, "type": "boolean" });
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {
         fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/file/schema.json"), &schema).unwrap();

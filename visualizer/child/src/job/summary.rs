@@ -3,7 +3,7 @@
 use search::{Conclusion, FinishAnswer, Omission, Query, Reduction, Report, Syntax, Verdict};
 use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
-use trace::titles::with_titles;
+use trace::titles::Names;
 
 use super::scope::{PAUSES, Scope, listed_briefly};
 use super::{Answer, Job};
@@ -28,11 +28,23 @@ pub struct Summary {
     /// The way into each trap, or the reason why traps were not ruled out.
     traps: Vec<String>,
     is_verbose: bool,
+    /// The way in which the report shows names.
+    pub names: Names,
+}
+
+impl Answer {
+    /// Makes its traces show names in this way.
+    pub fn record_names(&mut self, names: Names) {
+        let found = self.findings.iter_mut().filter_map(|finding| finding.trace.as_mut());
+        for trace in found.chain(&mut self.missed) {
+            names.record(trace);
+        }
+    }
 }
 
 impl Job {
     /// Summarizes an answer. The next steps are those for the query `advised`.
-    pub fn summary(&self, answer: &Answer, advised: &Query, syntax: Syntax) -> Summary {
+    pub fn summary(&self, answer: &Answer, advised: &Query, syntax: Syntax, names: Names) -> Summary {
         let report = &answer.report;
         let mut summary = Summary {
             verdict: report.headline(),
@@ -42,6 +54,7 @@ impl Job {
             notes: Vec::new(),
             traps: Vec::new(),
             is_verbose: self.is_verbose,
+            names,
         };
 
         let has_found_nothing = matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided)
@@ -166,7 +179,7 @@ fn searched(report: &Report) -> String {
 impl Summary {
     /// Returns all lines. The verdict stays in one piece, and the other sentences are wrapped at `width` columns.
     pub fn lines(&self, report: &Report, width: usize) -> Vec<String> {
-        [vec![one_line(&with_titles(&self.verdict))], self.lines_after_verdict(report, width)].concat()
+        [vec![one_line(&self.names.show(&self.verdict))], self.lines_after_verdict(report, width)].concat()
     }
 
     /// Returns the lines after the verdict. In a verbose job, they end with all facts of the report.
@@ -176,21 +189,21 @@ impl Summary {
             lines.push(format!("{} {step}", if number == 0 { "next:" } else { "or:" }));
         }
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
-        let mut lines = Vec::from_iter(lines.iter().flat_map(|line| wrap(line, width)));
+        let mut lines = Vec::from_iter(lines.iter().flat_map(|line| wrap(&self.names.show(line), width)));
 
         // These may contain commands and events, which must stay in one piece.
-        lines.extend(self.notes.iter().map(|note| with_titles(&format!("note: {note}"))));
-        lines.extend(self.traps.iter().map(|line| with_titles(line)));
+        lines.extend(self.notes.iter().map(|note| self.names.show(&format!("note: {note}"))));
+        lines.extend(self.traps.iter().map(|line| self.names.show(line)));
         if self.is_verbose {
             lines.push("details:".to_owned());
-            lines.extend(report.facts().iter().map(|fact| format!("{INDENT}{}", with_titles(fact))));
+            lines.extend(report.facts().iter().map(|fact| format!("{INDENT}{}", self.names.show(fact))));
         }
         lines
     }
 }
 
 fn wrap(line: &str, width: usize) -> Vec<String> {
-    let line = one_line(&with_titles(line));
+    let line = one_line(line);
     if line.chars().count() <= width {
         return vec![line];
     }

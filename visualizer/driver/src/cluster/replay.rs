@@ -17,6 +17,7 @@ use trace::TraceFile;
 use trace::file::{self, BlamedField, Options, Origin};
 use trace::numbers::{counted, grouped, rough, seconds};
 use trace::text::{self, Layout};
+use trace::titles::Names;
 
 use super::Problem;
 use crate::options::valued;
@@ -112,6 +113,7 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
         options: options(header.options),
     };
     let mut trace = trace(finding, &scenario, origin);
+    Names::of_lab(lab).record(&mut trace);
     // The rules need the whole past, and this trace has only the last events.
     trace::code::complete(&mut trace, &Workspace::of_project(&console.here).root);
     let path = request.trace.map(|path| console.here.join(path)).or_else(|| {

@@ -10,7 +10,6 @@ use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::counted;
 use trace::text::{self, Layout, one_line};
-use trace::titles::with_titles;
 use trace::{TraceFile, TraceFileError};
 
 use crate::ending::{conclusion_code, exit_code};
@@ -99,7 +98,7 @@ impl<'a> Output<'a> {
         for (number, failure) in (1..).zip(&failures) {
             let trace = findings[number - 1].trace.clone();
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
-            let verdict = with_titles(&failure.verdict.to_string());
+            let verdict = self.summary.names.show(&failure.verdict.to_string());
             lines.push(one_line(&format!("failure {number} of {}: {verdict}", failures.len())));
             if let Some(trace) = trace.filter(|_| !self.request.json) {
                 lines.extend(events(&trace, console.width));
@@ -148,7 +147,7 @@ impl<'a> Output<'a> {
     fn missed_lines(&self, way: Option<&TraceFile>, width: usize) -> Vec<String> {
         let Some(missed) = &self.answer.report.missed else { return Vec::new() };
         let mut lines = vec![String::new()];
-        lines.extend(missed.lines().iter().map(|line| with_titles(line)));
+        lines.extend(missed.lines().iter().map(|line| self.summary.names.show(line)));
         if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
             let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
             lines.push(format!("The path to {end}:"));

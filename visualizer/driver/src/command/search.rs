@@ -6,6 +6,7 @@ use framework::testing::Lab;
 use search::{Disk, DiskError, QueryError, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
+use trace::titles::Names;
 
 use super::auto::Systems;
 use super::output::Output;
@@ -51,7 +52,9 @@ pub(super) fn run(
     let mut advised = answer.query.clone();
     advised.accept_bound |= is_repeated;
     advised.peers = placeholder_peers(request);
-    let mut summary = job.summary(&answer, &advised, Syntax::Flags);
+    let names = Names::of_lab(lab);
+    answer.record_names(names);
+    let mut summary = job.summary(&answer, &advised, Syntax::Flags, names);
 
     // The JSON and the details have all notes.
     let mut notes = job.of_finding(&answer).assumptions();

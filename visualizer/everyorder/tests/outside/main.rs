@@ -4,6 +4,8 @@
 mod agreement;
 mod checks;
 mod commands;
+mod names;
+mod namesake;
 #[path = "../../template/protocol.rs"]
 mod protocol;
 mod register;

@@ -174,7 +174,7 @@ pub(super) fn of<'a>(
             PredicateKind::Prune => "prune",
         };
         predicates.push(Predicate {
-            name: harmless(&row.title()),
+            name: harmless(&model.title(row)),
             kind,
             must,
             truth,

@@ -5,7 +5,6 @@ use trace::Model;
 use trace::model::line::harmless;
 use trace::model::spacetime::lost_text;
 use trace::text::{self, Explanation, fit};
-use trace::titles::with_titles;
 
 /// The longest sentence for a step, for its effects and for a finding, in characters.
 const SENTENCE_MAX: usize = 80;
@@ -45,7 +44,7 @@ pub(super) fn of(model: &Model) -> Lecture {
     // One reason is enough for one step.
     let text = match &wrong {
         Some((step, _)) if *step == shown_at => {
-            format!("{}: {}", file.verdict.kind.replace('-', " "), with_titles(file.verdict.subject()))
+            format!("{}: {}", file.verdict.kind.replace('-', " "), model.names().show(file.verdict.subject()))
         }
         _ => crate::export::verdict_text(model),
     };

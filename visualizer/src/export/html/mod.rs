@@ -23,7 +23,6 @@ use trace::model::Model;
 use trace::model::expression::Expression;
 use trace::model::label::count;
 use trace::model::spacetime::Marks;
-use trace::titles::with_titles;
 
 use super::markup::{Escaped, json_in_script};
 use super::svg::{self, Look};
@@ -62,7 +61,8 @@ pub(super) fn write(
         }
     }
     let verdict = &model.file().verdict;
-    let title = format!("{name}: {}: {}", verdict.kind.replace('-', " "), with_titles(verdict.subject()));
+    let title =
+        format!("{name}: {}: {}", verdict.kind.replace('-', " "), model.names().show(verdict.subject()));
     let digest = |text: &str| STANDARD.encode(Sha256::digest(text));
     write!(
         out,
@@ -104,12 +104,12 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
     let cause = explanation.as_ref().filter(|explanation| explanation.rule.is_some());
     let (word, title) = match cause {
         Some(cause) => ("error".to_owned(), cause.sentence.clone()),
-        None => (verdict.kind.replace('-', " "), with_titles(verdict.subject())),
+        None => (verdict.kind.replace('-', " "), model.names().show(verdict.subject())),
     };
     let (word, title) = (Escaped(&word), Escaped(&title));
     write!(out, "<header>\n<h1><span class=\"{class}\">{sign} {word}:</span> {title}</h1>\n")?;
     if cause.is_none() && !verdict.reason.is_empty() {
-        writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&with_titles(&verdict.reason)))?;
+        writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&model.names().show(&verdict.reason)))?;
     }
     explanation.iter().try_for_each(|explanation| answer::details(explanation, out))?;
     if let Some(needed) = model.drift_needed() {

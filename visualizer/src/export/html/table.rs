@@ -87,7 +87,12 @@ fn row(model: &Model, step: usize, effects: &[Row], out: &mut Output) -> fmt::Re
         };
         let class = if predicate.is_broken(step) { " class=\"bad\"" } else { "" };
         let colon = if reason.is_empty() { "" } else { ": " };
-        write!(out, "<li{class}>{}: {truth}{colon}{}</li>", Escaped(&predicate.title()), Escaped(reason))?;
+        write!(
+            out,
+            "<li{class}>{}: {truth}{colon}{}</li>",
+            Escaped(&model.title(predicate)),
+            Escaped(reason)
+        )?;
     }
     write!(out, "</ul>")?;
     for note in model.file().notes.iter().filter(|note| note.step == step) {
