@@ -127,6 +127,12 @@ pub trait AnyNode: Send + Sync {
     fn is_replayed(&self) -> bool {
         false
     }
+    /// Whether its bytes are only a view of an object. The first object with a view then stands for all others, so it must come from a
+    /// real execution.
+    #[doc(hidden)]
+    fn is_view(&self) -> bool {
+        false
+    }
     /// The node's own time, if it keeps one apart from the lengths of its timers.
     fn own_time(&self) -> Option<Duration> {
         None

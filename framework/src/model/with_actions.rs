@@ -81,6 +81,9 @@ impl AnyNode for WithActions {
     fn is_replayed(&self) -> bool {
         self.node.is_replayed()
     }
+    fn is_view(&self) -> bool {
+        self.node.is_view()
+    }
     fn own_time(&self) -> Option<Duration> {
         self.node.own_time()
     }

@@ -115,6 +115,8 @@ pub struct Requirements {
     pub leads_to: Vec<(Predicate, Predicate)>,
     /// In every fair run, each of these holds forever from some point on.
     pub eventually_always: Vec<Predicate>,
+    /// The valid end states: a check of deadlock accepts an execution that stops in one. With `None`, they are those of any goal.
+    pub end: Option<Predicate>,
 }
 
 /// The state of a node in a few words, for people who watch a running cluster.

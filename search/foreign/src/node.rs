@@ -160,6 +160,9 @@ impl<F: Foreign> AnyNode for Hosted<F> {
     fn is_replayed(&self) -> bool {
         self.point.shared.adapter.is_costly_to_replay()
     }
+    fn is_view(&self) -> bool {
+        self.point.shared.ledger.is_some()
+    }
     fn own_time(&self) -> Option<Duration> {
         self.point.clock
     }
