@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
 
 use framework::Address;
 use framework::testing::{Outcome, Predicate, StepPredicate, View, guard};
@@ -21,6 +22,8 @@ pub(crate) struct Config {
     pub(crate) ignored: Ignored,
     /// Collects what a check of deadlock warns of.
     pub(crate) partial_ends: PartialEnds,
+    /// Receives the reason why a reduced search has failed its final check.
+    pub(crate) flaw: Arc<OnceLock<&'static str>>,
 }
 
 impl Config {
@@ -49,6 +52,7 @@ impl Config {
             ignored: settings.faults.ignored.clone(),
             assumptions: assumptions.to_vec(),
             partial_ends: PartialEnds::default(),
+            flaw: Arc::default(),
             settings,
         }
     }

@@ -133,7 +133,7 @@ pub use storage::peers::{Lost, PROCESSES_MAX, Peers, Share};
 pub use storage::space::NODES_MAX;
 
 #[doc(hidden)]
-pub use model::audit::audit_enabled_events;
+pub use model::audit::{audit_enabled_events, certify_proofs};
 pub use model::faults::Faults;
 pub use model::observe::Follower;
 pub use model::state::{State, StepError};

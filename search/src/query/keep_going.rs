@@ -7,6 +7,7 @@ use super::Query;
 use crate::model::ignored::Ignored;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
+use crate::strategy::engine::overtime;
 
 /// The outcome of [`keep_going`].
 #[derive(Clone, Debug)]
@@ -56,7 +57,7 @@ pub(super) fn repeat<E>(
             return Ok(Findings { failures, rest: results });
         }
         failures.push(results);
-        left.max_time = settings.max_time.map(|time| time.saturating_sub(begun.elapsed()));
+        left.max_time = settings.max_time.map(|time| time.saturating_sub(overtime::charged(begun)));
     }
 }
 

@@ -133,8 +133,14 @@ pub struct Query {
     first_campaign: u64,
     /// Whether the reduction begins only once it pays.
     reduces_late: bool,
-    /// Whether a breadth-first search also tries the proof on weaker links.
+    /// Whether a breadth-first search is the long one of `auto`, which also tries the proof on weaker links.
     weakens: bool,
+    /// Whether [`Strategy::Auto`] keeps to the system's own links. Otherwise it also tries the proof on links that lose, duplicate or
+    /// reorder messages, where code that relies on its links may end the process.
+    pub no_weaker_links: bool,
+    /// Called on the caller's thread whenever a search on weaker links is about to begin.
+    #[doc(hidden)]
+    pub on_weaker_links: Option<fn()>,
     /// A higher limit on states for a breadth-first search while it is not reduced.
     plain_states: Option<u64>,
     /// Whether a plain breadth-first search that stops at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for

@@ -217,7 +217,14 @@ fn confirmations(obligations: &[Obligation], omissions: &[Omission]) -> impl Ite
 impl Query {
     /// Records the trace of one of its searches, if that has one.
     pub fn record(&self, results: &Results, origin: Origin) -> Option<TraceFile> {
-        record_with_goals(results, &self.settings, &self.reachable, origin, self.strategy.name())
+        // A deadlock is explained by the end states that it misses.
+        let mut goals = self.reachable.clone();
+        if let (Verdict::Stuck { .. }, Some(ends)) = (&results.verdict, &self.settings.stuck) {
+            let others =
+                ends.iter().filter(|end| self.reachable.iter().all(|goal| goal.name() != end.name()));
+            goals.extend(others.cloned());
+        }
+        record_with_goals(results, &self.settings, &goals, origin, self.strategy.name())
     }
 
     /// Records the way to the state nearest to a missed goal, or else into a trap.

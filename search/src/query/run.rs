@@ -17,6 +17,7 @@ use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::strategy::engine::memory::Scope;
+use crate::strategy::exhaustive::weaker::{Weakening, Weaker};
 use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
 use crate::strategy::walk::{self, RandomDfs};
@@ -66,11 +67,17 @@ impl Query {
         let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
                 let Self { reduce, reduces_late, .. } = *self;
+                let weaker = Weaker {
+                    weakenings: if self.weakens && !self.no_weaker_links { &Weakening::ALL } else { &[] },
+                    announce: self.on_weaker_links,
+                    is_strict: self.strict,
+                };
                 let search = Exhaustive {
                     settings: config,
                     reduce,
                     reduces_late,
                     is_auto: self.weakens,
+                    weaker,
                     plain_states: self.plain_states,
                     max_handler_calls: self.calls(),
                 };
@@ -211,9 +218,8 @@ impl Run<'_> {
                 Some(Err(fault)) => return Verdict::from(fault.clone()).into(),
             };
             let config = Config::new(settings, starts, &self.query.assumptions);
-            let partial_ends = config.partial_ends.clone();
-            let searched = search(starts, Config { ignored: self.query.ignored().clone(), ..config });
-            warnings.collect(self.query, &starts[0], &partial_ends);
+            let searched = search(starts, Config { ignored: self.query.ignored().clone(), ..config.clone() });
+            warnings.collect(self.query, &starts[0], &config);
             match searched {
                 Ok(results) => budgets::named_in(results, &settings.delivery),
                 Err(failure) => {

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::omission::Omission;
 use super::{Query, vacuity};
-use crate::model::deadlock::{PartialEnd, PartialEnds};
+use crate::config::Config;
+use crate::model::deadlock::PartialEnd;
 use crate::model::state::State;
 
 /// The warnings of some searches.
@@ -32,10 +33,15 @@ impl Warnings {
     }
 
     /// Adds what the options, the nodes and the properties show after a search from `start`.
-    pub(super) fn collect(&mut self, query: &Query, start: &State, partial_ends: &PartialEnds) {
+    pub(super) fn collect(&mut self, query: &Query, start: &State, config: &Config) {
         self.setup.extend(query.settings.check_addresses(start.addresses()).err());
         self.setup.extend(start.locals.iter().flat_map(|local| local.node.warnings()).map(str::to_owned));
-        self.partial_ends.extend(partial_ends.to_vec());
+        self.partial_ends.extend(config.partial_ends.to_vec());
+        if let Some(flaw) = config.flaw.get() {
+            self.add(format!(
+                "a reduced search failed its final check, so its result was discarded. Please report this bug in the checker: {flaw}"
+            ));
+        }
 
         for (name, mismatch) in vacuity::mismatches(query, start) {
             let reason = format!("`{name}` asks for {mismatch}");
@@ -70,7 +76,7 @@ impl Warnings {
         let ends = Vec::from_iter(ends.iter().map(|end| format!("at `{}` without `{}`", end.met, end.unmet)));
         if !ends.is_empty() {
             warnings.push(format!(
-                "some runs come to rest {}. That counts as no deadlock. If either may end a run, join them with `or`; if both are needed, check `livelock`",
+                "some runs come to rest {}. That counts as no deadlock. Say where a run may end with `Model::ends_when`; if both are needed, check `livelock`",
                 ends.join(", or ")
             ));
         }

@@ -7,7 +7,7 @@
 //! `checkpoint` is a sequence of postcard values: the [`Identity`]; since version 2 the [`Mode`] and the hash of all steps; the
 //! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
 //! Since version 3, the hash of the steps covers shared budgets and the steps of monitors. Since version 4, the progress of a plain
-//! search ends with a hash of the pruned states.
+//! search ends with a hash of the pruned states. Since version 5, a reduced search knows only the own events that some state has enabled.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -31,7 +31,7 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 4;
+const VERSION: u32 = 5;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -150,7 +150,12 @@ impl Files {
             plan,
             last,
         };
-        if files.last.is_none() {
+
+        // Such a search may have continued with impossible objects.
+        let has_speculated = files.plan.mode == Mode::Reduced && starts[0].has_views();
+        if files.last.take_if(|last| has_speculated && last.version < 5).is_some() {
+            files.begin_again(files.plan.clone())?;
+        } else if files.last.is_none() {
             files.write(None, 0, &())?;
         }
         Ok(files)

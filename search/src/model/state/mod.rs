@@ -440,6 +440,11 @@ impl State {
         &self.addresses
     }
 
+    /// Returns whether some node is [only a view](framework::testing::AnyNode::is_view) of an object.
+    pub(crate) fn has_views(&self) -> bool {
+        self.locals.iter().any(|local| local.node.is_view())
+    }
+
     /// Returns everything that belongs to node `i` itself: fields, timers, durable state.
     ///
     /// # Panics

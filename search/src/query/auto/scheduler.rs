@@ -19,8 +19,8 @@ use crate::query::report::Report;
 use crate::query::start::Start;
 use crate::query::{Query, Strategy};
 use crate::results::{Budget, Verdict};
-use crate::strategy::engine::default_threads;
 use crate::strategy::engine::memory::MEASURED_MIN;
+use crate::strategy::engine::{default_threads, overtime};
 use crate::strategy::guided;
 use crate::strategy::work::Work;
 
@@ -223,7 +223,8 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
             attempt.adapt(turn, query);
 
             query.accept_bound = whole.accept_bound;
-            query.settings.max_time = whole.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
+            query.settings.max_time =
+                whole.settings.max_time.map(|max| max.saturating_sub(overtime::charged(begun)));
             if let Some(memory) = room.memory {
                 fit_into(memory, query);
             }

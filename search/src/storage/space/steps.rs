@@ -77,14 +77,6 @@ impl Space {
         !within_budget(timer, (0..self.len()).map(local))
     }
 
-    /// Returns whether other nodes may have spent the budget of an event: that of faults, or that of an action.
-    pub(crate) fn has_shared_budget(&self, node: usize, event: EventId) -> bool {
-        self.faults_of(event) > 0
-            || self.coupling.is_some()
-                && event.group() == self.own_group()
-                && matches!(&self.nodes[node].own_events[event.bit()], OwnEvent::Timer(it) if it.is_action())
-    }
-
     /// Returns the first step that leads from one state to another.
     pub(crate) fn step_between(&self, from: &[ComponentId], to: &[ComponentId]) -> (usize, EventId) {
         let mut found = None;

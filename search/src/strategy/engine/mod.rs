@@ -2,6 +2,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod memory;
+pub(crate) mod overtime;
 pub(crate) mod tally;
 
 use std::collections::BTreeSet;
@@ -253,7 +254,7 @@ impl<'s> Engine<'s> {
         if self.space.handler_calls > self.max_handler_calls {
             return Some(Verdict::BudgetSpent(Budget::States));
         }
-        if self.settings.max_time.is_some_and(|max| self.begun.elapsed() >= max) {
+        if self.settings.max_time.is_some_and(|max| overtime::charged(self.begun) >= max) {
             return Some(Verdict::BudgetSpent(Budget::Time));
         }
         let memory_is_spent = if on_disk {

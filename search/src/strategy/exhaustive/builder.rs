@@ -1,6 +1,6 @@
 //! The public way to run an exhaustive search without a query.
 
-use super::weaker::{Ladder, Weakening};
+use super::weaker::{Ladder, Weakening, Weaker};
 use super::{Exhaustive, Searched};
 use crate::config::Config;
 use crate::model::state::State;
@@ -80,10 +80,11 @@ impl<'s> BreadthFirst<'s> {
     pub fn prove_on(self, weakening: Weakening, starts: &[State]) -> Option<Searched> {
         self.configured(starts, |search| {
             let starts = &State::with_crashes_in_init(starts, search.settings);
-            let mut ladder = Ladder::new(starts, search.settings, &[weakening], false);
+            let options = Weaker { weakenings: &[weakening], ..Weaker::default() };
+            let mut ladder = Ladder::new(starts, search.settings, options, false);
             ladder.descend();
             ladder.finish(&mut |_| true);
-            ladder.proof.map(|proof| *proof)
+            ladder.proof.map(|proof| proof.searched)
         })
     }
 
@@ -95,6 +96,7 @@ impl<'s> BreadthFirst<'s> {
             reduce,
             reduces_late: false,
             is_auto: false,
+            weaker: Weaker::default(),
             plain_states: None,
             max_handler_calls,
         })

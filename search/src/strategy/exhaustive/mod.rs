@@ -4,10 +4,12 @@ mod builder;
 mod pauses;
 pub(crate) mod plan;
 mod rung;
+mod sightings;
 pub(crate) mod weaker;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::time::Instant;
 
 use serde::Serialize;
 
@@ -24,9 +26,9 @@ use crate::storage::space::pile::Pile;
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
-use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::engine::{Ending, Engine, overtime};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
-use crate::strategy::exhaustive::weaker::{Ladder, Weakening};
+use crate::strategy::exhaustive::weaker::{Ladder, Weakening, Weaker};
 use crate::strategy::missed;
 use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, Stop};
 use crate::strategy::work::{PLAIN_STEP, Pause, Work};
@@ -38,8 +40,9 @@ pub(crate) struct Exhaustive<'c> {
     pub(crate) reduce: bool,
     /// Whether a requested reduction waits until it [pays](reduce::pays).
     pub(crate) reduces_late: bool,
-    /// Whether it is the long search of `auto`, which also tries [weaker links](weaker), and gives up on endless queues.
+    /// Whether it is the long search of `auto`, which gives up on endless queues.
     pub(crate) is_auto: bool,
+    pub(crate) weaker: Weaker<'c>,
     /// A higher limit on states while it is not reduced.
     pub(crate) plain_states: Option<u64>,
     pub(crate) max_handler_calls: u64,
@@ -183,13 +186,12 @@ impl Exhaustive<'_> {
     ) -> Fallible<Searched> {
         let plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let starts = &State::with_crashes_in_init(starts, self.settings);
-        let begun = std::time::Instant::now();
+        let begun = Instant::now();
         let examines_pauses = self.reduce && files.is_none() && peers.is_alone();
-        let weakenings: &[_] = if self.is_auto { &Weakening::ALL } else { &[] };
         let mut course = Course {
             plan,
             known: None,
-            ladder: Ladder::new(starts, self.settings, weakenings, examines_pauses),
+            ladder: Ladder::new(starts, self.settings, self.weaker, examines_pauses),
             examines_pauses,
         };
         loop {
@@ -265,12 +267,16 @@ impl Exhaustive<'_> {
                 next_look = bfs.states * 2;
             }
             let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
-            ladder.keep_up(work - before, pause) && !pays && !is_endless
+            ladder.keep_up(&bfs.engine, work - before, pause) && !pays && !is_endless
         })?;
         if let Ending::Verdict(verdict @ Verdict::Canceled, _) = &mut ending
             && is_endless
         {
             *verdict = Verdict::BudgetSpent(Budget::Memory);
+        }
+
+        if matches!(ending, Ending::Verdict(..)) {
+            ladder.observe(&bfs.engine);
         }
 
         // A finding of the last round stands.
@@ -302,7 +308,7 @@ impl Exhaustive<'_> {
             && matches!(results.verdict, Verdict::BudgetSpent(_))
             && reduce::would_apply(&bfs.engine, starts);
         let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
-        // Like the reduction, this tries handlers on unreachable inputs, which a small search does not justify.
+        // This tries clients' handlers on unreachable inputs, which a small search does not justify.
         let is_small = self.reduces_late && bfs.states < FIRST_LOOK;
         let covers_lazy =
             may_lose && !is_small && course.examines_pauses && covers_lazy(&results, &mut bfs.engine, starts);
@@ -320,7 +326,7 @@ impl Exhaustive<'_> {
             actions,
             may_miss_deadlock,
             would_reduce: would_apply && may_lose,
-            would_weaken: would_apply && space.links.consume(),
+            would_weaken: would_apply && reduce::may_weaken(&starts[0]),
             weakening: None,
             covers_lazy,
             pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).text(&space)).flatten(),
@@ -341,13 +347,17 @@ impl Exhaustive<'_> {
         let Course { plan, known, ladder, .. } = course;
         let stop = loop {
             let before = search.work();
+            let begun = Instant::now();
             if let Err(stop) = search.advance(starts) {
+                if matches!(stop, Stop::Unsound(_)) {
+                    overtime::waive_hang(begun, self.settings.handler_time);
+                }
                 break stop;
             }
             if ladder.waits() && search.is_redundant() {
                 ladder.descend();
             }
-            if !ladder.keep_up(search.work() - before, pause) {
+            if !ladder.keep_up(&search.engine, search.work() - before, pause) {
                 break Verdict::Canceled.into();
             }
         };
@@ -366,6 +376,9 @@ impl Exhaustive<'_> {
             }
             Stop::Ended(ending) => ending,
         };
+        if matches!(ending, Ending::Verdict(..)) {
+            ladder.observe(&search.engine);
+        }
         finish(search, ending, starts, course.examines_pauses).map(Some)
     }
 }
@@ -379,12 +392,17 @@ impl Course<'_> {
             Verdict::BudgetSpent(_) | Verdict::Canceled => {}
             _ => return None,
         }
-        self.ladder.proof.take().map(|proof| *proof)
+        self.ladder.take_proof()
     }
 }
 
 fn covers_lazy(results: &Results, engine: &mut Engine<'_>, starts: &[State]) -> bool {
-    results.verdict == Verdict::Exhausted && pauses::are_covered(engine, &starts[0])
+    let begun = Instant::now();
+    let is_covered = results.verdict == Verdict::Exhausted && pauses::are_covered(engine, &starts[0]);
+    if !is_covered {
+        overtime::waive_hang(begun, engine.settings.handler_time);
+    }
+    is_covered
 }
 
 /// Reports how a reduced search has ended.
@@ -481,6 +499,7 @@ mod tests {
             reduce: false,
             reduces_late: false,
             is_auto: false,
+            weaker: Weaker::default(),
             plain_states: None,
             max_handler_calls: u64::MAX,
         };

@@ -7,13 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use framework::model::{Input, Transition};
+use framework::model::{Input, Sent, Transition};
 use framework::testing::{AnyWorker, Event, Local, Pace, guard};
 
 use crate::model::handler::{Effect, Subject};
 use crate::model::observe;
 use crate::model::pool::Trial;
 use crate::model::state::State;
+use crate::storage::space::{ComponentId, Space};
 use crate::strategy::engine::Engine;
 
 /// Returns whether an exhausted search, on links that may lose messages, covers the lazy clients that its system asks for.
@@ -44,30 +45,63 @@ pub(super) fn are_covered(engine: &mut Engine<'_>, start: &State) -> bool {
     clients.into_iter().all(|client| guard::catch(|| check_client(engine, start, client)) == Ok(Some(())))
 }
 
+/// A local state that only a lazy client has.
+struct Pause {
+    local: Arc<Local>,
+    /// The components that the search's own client has in its place, after it has begun the next command.
+    hasty: BTreeSet<ComponentId>,
+}
+
 /// The lazy form of the steps of one client.
 #[derive(Default)]
 struct Paused {
-    /// The local states that only a lazy client has, by their bytes.
-    pauses: BTreeMap<Arc<[u8]>, Arc<Local>>,
+    /// By their bytes.
+    pauses: BTreeMap<Arc<[u8]>, Pause>,
     /// For each [shape](observe::shape) of a message, the fewest commands that the client had begun when it sent one.
     first_sent: BTreeMap<u64, usize>,
 }
 
 impl Paused {
-    /// Adds a step, after which the search's own client has begun `hasty` commands. Fails if it sends something on its way into a pause.
-    fn add(&mut self, after: &Subject, sent: &[framework::model::Sent], hasty: usize) -> Option<()> {
-        let begun = commands(&after.local);
+    fn note_sends(&mut self, after: &Local, sent: &[Sent]) {
+        let begun = commands(after);
         for (_, message) in sent {
             let first = self.first_sent.entry(observe::shape(&message.value())).or_insert(begun);
             *first = begun.min(*first);
         }
+    }
 
-        if begun < hasty {
+    /// Adds a step, after which the search's own client has `component` and the local state `hasty`. Fails if it sends something on its
+    /// way into a pause.
+    fn add(&mut self, after: &Subject, sent: &[Sent], component: ComponentId, hasty: &Local) -> Option<()> {
+        self.note_sends(&after.local, sent);
+
+        if commands(&after.local) < commands(hasty) {
             require(sent.is_empty())?;
-            self.pauses.insert(Arc::clone(&after.bytes), Arc::clone(&after.local));
+            let new = || Pause { local: Arc::clone(&after.local), hasty: BTreeSet::new() };
+            self.pauses.entry(Arc::clone(&after.bytes)).or_insert_with(new).hasty.insert(component);
         }
         Some(())
     }
+}
+
+/// Returns deliveries that include all that can happen in a pause.
+///
+/// A message that arrives there can also arrive just after the next invocation. On links that consume messages, the tables have a step for
+/// each such delivery, unless a choice is open. Leaving out the others spares the client the duplicates that those links rule out.
+fn deliveries(space: &Space, client: usize, pause: &Pause) -> Vec<Event> {
+    if !space.links.consume() || pause.hasty.iter().any(|hasty| space.local(client, *hasty).is_choosing()) {
+        let messages = (0..space.len()).flat_map(|from| space.messages.between(from, client));
+        return messages.cloned().map(Event::Deliver).collect();
+    }
+
+    let mut events = BTreeSet::new();
+    for &hasty in &pause.hasty {
+        space.nodes[client].components.for_each_successor(&space.layouts[client], hasty, |event, _| {
+            events.insert(event);
+        });
+    }
+    let events = events.into_iter().map(|event| space.event(client, event));
+    events.filter(|event| matches!(event, Event::Deliver(_))).collect()
 }
 
 /// Fails unless a client can do nothing in a pause but begin its next command, with messages that it has never sent before.
@@ -75,21 +109,19 @@ fn check_client(engine: &mut Engine<'_>, start: &State, client: usize) -> Option
     let mut paused = repeat_lazily(engine, start, client)?;
     let address = engine.space.addresses[client];
 
-    let messages = (0..engine.space.len()).flat_map(|from| engine.space.messages.between(from, client));
-    let deliveries = Vec::from_iter(messages.cloned().map(Event::Deliver));
     let mut invocations = Vec::new();
-    for (bytes, local) in std::mem::take(&mut paused.pauses) {
-        let [timer] = local.timers.as_slice() else { return None };
-        let mut events = deliveries.clone();
+    for (bytes, pause) in std::mem::take(&mut paused.pauses) {
+        let [timer] = pause.local.timers.as_slice() else { return None };
+        let mut events = deliveries(&engine.space, client, &pause);
         events.push(Event::Fire { node: address, timer: timer.clone() });
 
-        let trial = Trial { subject: Subject { address, local, bytes }, events };
+        let trial = Trial { subject: Subject { address, local: pause.local, bytes }, events };
         let mut effects = engine.pool.try_all(vec![trial], engine.settings.handler_time).ok()?.pop()?;
-        let Effect::Change { local: Some((local, bytes)), sent, .. } = effects.pop()? else { return None };
+        let Effect::Change { local: Some((local, _)), sent, .. } = effects.pop()? else { return None };
         require(effects.iter().all(|effect| matches!(effect, Effect::None)))?;
 
         let begun = commands(&local);
-        paused.add(&Subject { address, local, bytes }, &sent, begun)?;
+        paused.note_sends(&local, &sent);
         invocations.extend(sent.iter().map(|(_, message)| (observe::shape(&message.value()), begun)));
     }
 
@@ -98,7 +130,7 @@ fn check_client(engine: &mut Engine<'_>, start: &State, client: usize) -> Option
 
 /// Runs the `init` and all known steps of a client again, at the lazy pace.
 fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Option<Paused> {
-    let Engine { space, pool, settings, .. } = engine;
+    let Engine { space, pool, settings, starts, .. } = engine;
     let address = space.addresses[client];
     let tables = &space.nodes[client];
     let mut paused = Paused::default();
@@ -106,20 +138,20 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
     let mut first = lazy(start.local(client).unstarted())?;
     let sent = first.apply(address, Transition::Handle(Input::Init)).ok()?.sent;
     let first = Subject { address, bytes: first.encode().ok()?.into(), local: Arc::new(first) };
-    paused.add(&first, &sent, commands(start.local(client)))?;
+    paused.add(&first, &sent, starts[0][client], start.local(client))?;
 
-    let mut steps = vec![BTreeSet::new(); tables.locals.len()];
+    // The successors of one step differ only in their sent messages, so any of them serves.
+    let mut steps = vec![BTreeMap::new(); tables.locals.len()];
     for component in 0..tables.components.len() as u32 {
         tables.components.for_each_successor(&space.layouts[client], component, |event, next| {
-            steps[space.local_of(client, component) as usize]
-                .insert((event, commands(space.local(client, next))));
+            steps[space.local_of(client, component) as usize].insert(event, next);
         });
     }
 
     for (entry, steps) in tables.locals.iter().zip(steps).filter(|(_, steps)| !steps.is_empty()) {
         let local = Arc::new(lazy(Local::clone(&entry.local))?);
         let before = Subject { address, local, bytes: Arc::clone(&entry.bytes) };
-        let events = steps.iter().map(|(event, _)| space.event(client, *event)).collect();
+        let events = steps.keys().map(|event| space.event(client, *event)).collect();
         let trial = Trial { subject: before.clone(), events };
         let effects = pool.try_all(vec![trial], settings.handler_time).ok()?.pop()?;
 
@@ -129,7 +161,7 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
                 Effect::Change { local, sent, .. } => {
                     let after =
                         local.map_or(before.clone(), |(local, bytes)| Subject { address, local, bytes });
-                    paused.add(&after, &sent, hasty)?;
+                    paused.add(&after, &sent, hasty, space.local(client, hasty))?;
                 }
                 Effect::Panicked(_) | Effect::Unsound(_) => return None,
             }

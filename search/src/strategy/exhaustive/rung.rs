@@ -8,7 +8,7 @@ use std::time::Duration;
 use crossbeam::channel::{self, Receiver, RecvTimeoutError, Sender};
 use supervisor::Stopwatch;
 
-use super::Searched;
+use super::sightings::{self, Proof};
 use super::weaker::{Ladder, Weakening};
 use crate::model::audit;
 use crate::model::pool::STACK_BYTES;
@@ -21,7 +21,7 @@ use crate::strategy::work::Work;
 /// The outcome of a round.
 pub(super) enum Round {
     Continues,
-    Proved(Box<Searched>),
+    Proved(Box<Proof>),
     /// The networks have grown too large, which those of weaker links may not.
     Crowded,
     /// It has a finding, has reached a limit, or hangs.
@@ -70,13 +70,11 @@ impl Rung {
         let settings = ladder.settings.clone();
         let Ladder { begun, examines_pauses, .. } = *ladder;
         let share_memory_limit = memory::invitation();
-        let is_audited = audit::is_on();
+        let inherit_audits = audit::inheritance();
 
         let search = move || {
             share_memory_limit();
-            if is_audited {
-                audit::audit_enabled_events();
-            }
+            inherit_audits();
 
             let Ok(()) = next_turn.recv() else { return };
             let Ok(mut engine) = Engine::new(&starts, &settings) else { return };
@@ -95,9 +93,12 @@ impl Rung {
             let size = Size::of(&search);
             let last = match stop {
                 Stop::Ended(ending @ Ending::Verdict(Verdict::Exhausted, _)) => {
-                    let mut proof = super::finish(search, ending, &starts, examines_pauses).expect(IN_MEMORY);
-                    proof.remarks.weakening = Some(weakening);
-                    Round::Proved(Box::new(proof))
+                    search.engine.properties.settle();
+                    let sightings = sightings::of(&search.engine, &starts[0]);
+                    let mut searched =
+                        super::finish(search, ending, &starts, examines_pauses).expect(IN_MEMORY);
+                    searched.remarks.weakening = Some(weakening);
+                    Round::Proved(Box::new(Proof { searched, sightings }))
                 }
                 Stop::Crowded(_) => Round::Crowded,
                 _ => Round::Failed,

@@ -10,8 +10,10 @@ use framework::testing::Links;
 
 use super::Searched;
 use super::rung::{Round, Rung};
+use super::sightings::{self, Proof, Sighting, Sightings};
 use crate::config::Config;
 use crate::model::state::State;
+use crate::strategy::engine::{Engine, overtime};
 use crate::strategy::reduce::{self, LinkKinds};
 use crate::strategy::work::{Pause, Work};
 
@@ -20,6 +22,20 @@ const WORK_SHARE: Work = 3;
 
 /// The memory limit is this many times the memory of all weaker searches.
 const MEMORY_SHARE: u64 = 3;
+
+/// The work for which the real search continues after a proof, about a second, unless it confirms the proof's [sightings] sooner.
+const CONFIRMATION_WORK: Work = 10_000_000;
+
+/// The options of the searches on weaker links.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Weaker<'a> {
+    /// The links to try.
+    pub(crate) weakenings: &'a [Weakening],
+    /// Called before user code first runs on some of them.
+    pub(crate) announce: Option<fn()>,
+    /// Whether an invariant that applies to nothing fails the check, so that the real search may take all its budget to refute that.
+    pub(crate) is_strict: bool,
+}
 
 /// A way to weaken links. Each allows all that the one before it does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +85,13 @@ pub(super) struct Ladder<'s> {
     untried: Vec<Weakening>,
     /// From the strongest links to the weakest.
     running: Vec<Rung>,
-    pub(super) proof: Option<Box<Searched>>,
+    options: Weaker<'s>,
+    pub(super) proof: Option<Box<Proof>>,
+    /// The sightings on the real links.
+    real: Sightings,
+    /// The work of the real search since the proof, and the amount at which its sightings are read again.
+    work_after_proof: Work,
+    next_look: Work,
     /// The work that the ladder may do so far, and that it has done.
     earned: Work,
     spent: Work,
@@ -81,15 +103,15 @@ impl<'s> Ladder<'s> {
     pub(super) fn new(
         starts: &'s [State],
         settings: &'s Config,
-        weakenings: &[Weakening],
+        options: Weaker<'s>,
         examines_pauses: bool,
     ) -> Self {
         let mut untried = Vec::new();
-        if let Some(start) = starts.first().filter(|start| start.links().consume())
+        if let Some(start) = starts.first().filter(|start| reduce::may_weaken(start))
             && reduce::obstacle_on_any_links(starts, settings).is_none()
         {
             let real = start.links().may_lose().then(|| Weakening::Lossy.kinds(start));
-            untried.extend(weakenings.iter().rev().filter(|it| Some(it.kinds(start)) != real));
+            untried.extend(options.weakenings.iter().rev().filter(|it| Some(it.kinds(start)) != real));
             untried.dedup_by_key(|it: &mut Weakening| it.kinds(start));
         }
         Self {
@@ -99,7 +121,11 @@ impl<'s> Ladder<'s> {
             examines_pauses,
             untried,
             running: Vec::new(),
+            options,
             proof: None,
+            real: Sightings::new(),
+            work_after_proof: 0,
+            next_look: 0,
             earned: 0,
             spent: 0,
             is_canceled: false,
@@ -114,17 +140,47 @@ impl<'s> Ladder<'s> {
     /// Starts the search on the next weaker links.
     pub(super) fn descend(&mut self) {
         let Some(weakening) = self.untried.pop() else { return };
+        if let Some(announce) = self.options.announce {
+            announce();
+        }
         self.running.extend(Rung::start(self, weakening));
     }
 
     /// Takes the place of a pause of the real search. Returns whether that should continue.
-    pub(super) fn keep_up(&mut self, work: Work, pause: Pause<'_>) -> bool {
+    pub(super) fn keep_up(&mut self, real: &Engine<'_>, work: Work, pause: Pause<'_>) -> bool {
         self.is_canceled |= !pause(work);
         if !self.running.is_empty() {
             self.earned += work * WORK_SHARE;
         }
         while self.spent < self.earned && self.advance(pause) {}
-        !self.is_canceled && self.proof.is_none()
+        !self.is_canceled && (self.proof.is_none() || self.awaits_confirmation(real, work))
+    }
+
+    /// Returns whether the real search should continue after a proof, for the sake of the coverage.
+    fn awaits_confirmation(&mut self, real: &Engine<'_>, work: Work) -> bool {
+        self.work_after_proof += work;
+        if self.work_after_proof >= self.next_look {
+            self.next_look = self.work_after_proof * 2;
+            self.observe(real);
+        }
+
+        let mut unconfirmed = self.proof.iter().flat_map(|proof| proof.sightings.difference(&self.real));
+        unconfirmed.any(|sighting| {
+            self.work_after_proof < CONFIRMATION_WORK
+                || self.options.is_strict && matches!(sighting, Sighting::InvariantApplies(_))
+        })
+    }
+
+    /// Notes the sightings of a search on the real links, if a proof may need them.
+    pub(super) fn observe(&mut self, real: &Engine<'_>) {
+        if self.proof.is_some() || !self.running.is_empty() {
+            self.real.extend(sightings::of(real, &self.starts[0]));
+        }
+    }
+
+    /// Returns the report of the proof, with the coverage of the real links.
+    pub(super) fn take_proof(&mut self) -> Option<Searched> {
+        self.proof.take().map(|proof| proof.restricted_to(&self.real, self.settings))
     }
 
     /// Continues alone, after the real search has reached a limit.
@@ -143,6 +199,7 @@ impl<'s> Ladder<'s> {
         let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
         let rung = &mut self.running[place];
         let before = rung.size.work;
+        let begun = Instant::now();
         let round = rung.advance(limit);
         let work = rung.size.work - before;
         self.spent += work;
@@ -165,7 +222,10 @@ impl<'s> Ladder<'s> {
                 }
             }
             // Still weaker links would end in the same way.
-            Round::Failed => self.give_up_from(place),
+            Round::Failed => {
+                overtime::waive_hang(begun, self.settings.handler_time);
+                self.give_up_from(place);
+            }
         }
 
         self.is_canceled = !pause(work);

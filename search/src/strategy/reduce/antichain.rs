@@ -207,21 +207,50 @@ impl Shard {
             .covers_if(key, |record| inclusion.is_within(own, || self.records[record as usize].network()))
     }
 
-    /// Adds a state that none dominates, and queues it. `evicts` decides on each state whose key it has.
+    /// Adds a state that none dominates, and queues it.
     pub(super) fn add_state(
         &mut self,
         tuple: u32,
         (origin, depth): (Origin, u32),
         messages: &[MessageId],
         key: &[u64],
-        evicts: impl FnMut(&Record) -> bool,
     ) {
+        let record = self.add_record(tuple, origin, depth, messages);
+        self.enter(tuple, record, key, |_| true);
+        self.enqueue(record);
+    }
+
+    /// Does the same on lossy links, where `evicts` decides on each state whose key it has. Returns the depth at which it is queued.
+    ///
+    /// It takes the turn of a queued state that it evicts. Where messages pile up, each state would otherwise evict the one before it,
+    /// and none would be expanded. A depth gains no state that way, so it is still finished.
+    pub(super) fn add_lossy_state(
+        &mut self,
+        tuple: u32,
+        (origin, mut depth): (Origin, u32),
+        messages: &[MessageId],
+        key: &[u64],
+        mut evicts: impl FnMut(&Record) -> bool,
+    ) -> u32 {
+        let record = self.add_record(tuple, origin, depth, messages);
+        self.enter(tuple, record, key, |other| {
+            let is_dominated = evicts(other);
+            if is_dominated && other.is_queued {
+                depth = depth.min(other.depth);
+            }
+            is_dominated
+        });
+
+        self.records[record as usize].depth = depth;
+        self.enqueue(record);
+        depth
+    }
+
+    fn add_record(&mut self, tuple: u32, origin: Origin, depth: u32, messages: &[MessageId]) -> u32 {
         let record = Record { origin, tuple, depth, is_queued: false, messages: Some(messages.into()) };
         self.heap += record.heap();
         self.records.push(record);
-        let record = self.records.len() as u32 - 1;
-        self.enter(tuple, record, key, evicts);
-        self.enqueue(record);
+        self.records.len() as u32 - 1
     }
 
     fn enter(&mut self, tuple: u32, record: u32, key: &[u64], mut evicts: impl FnMut(&Record) -> bool) {

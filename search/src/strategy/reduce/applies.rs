@@ -36,6 +36,11 @@ pub(crate) fn obstacle_on_any_links(starts: &[State], settings: &Settings) -> Op
     }
 }
 
+/// Returns whether a proof may be tried on weaker links. A view need not be exact there, and would keep impossible objects.
+pub(crate) fn may_weaken(start: &State) -> bool {
+    start.links().consume() && !start.has_views()
+}
+
 /// Returns whether the reduction would have stayed on in all that a plain search has seen, and would have had states to drop. Reliable
 /// links have to be weakened for that.
 pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {

@@ -3,6 +3,10 @@
 //! Two messages are in one class at a local state if they have the same effect there, and are in one class at every local state
 //! to which the search has stepped from there. The dead ones are in the class of a message that never does anything.
 //!
+//! Where the search must not [speculate](super::speculation), a message may be *untried* at a later local state. It is then neither dead nor
+//! like any other, so a state that holds it is dropped only for one that holds it too. If it can really arrive at that local state, some
+//! kept state therefore takes it there, its handler runs, and its class may merge with another.
+//!
 //! The future is only known as far as it was searched, so the classes are a guess until the search ends. A wrong guess drops a
 //! state too early and never invents one. The search is exhausted only when a refinement after its last step changes nothing,
 //! and [a separate check](super::stability) agrees.
@@ -11,27 +15,63 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ahash::{AHashMap, AHashSet};
 
-use super::effects::{Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
+use super::effects::{Cause, Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
 use crate::model::order;
 use crate::storage::space::Space;
 
-/// Returns the inputs that must be known before a refinement: a message that was seen at a local state is still in the network
-/// at all later ones.
+/// The knowledge about a message at a later local state.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fate {
+    Known(Class),
+    /// Its handler has not run there, so it may differ from every other message.
+    Untried {
+        slot: u16,
+    },
+}
+
+impl Fate {
+    pub(super) fn of(class_of: &[Class], slot: usize) -> Self {
+        match class_of.get(slot) {
+            None | Some(&UNKNOWN) => Self::Untried { slot: slot as u16 },
+            Some(class) => Self::Known(*class),
+        }
+    }
+}
+
+/// Returns the inputs that must be known before a refinement: on a duplicating link, a message that was seen at a local state is still
+/// in the network at all later ones.
 pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
     let (mut missing, mut seen) = (Vec::new(), AHashSet::new());
     let mut open = Vec::new();
     for &(node, local) in &effects.dirty {
         open.extend(effects.row((node, local)).known().map(|(slot, _)| (local, slot)));
         while let Some((local, slot)) = open.pop() {
+            if !effects.may_speculate(node, slot) {
+                continue;
+            }
             for &next in &effects.row((node, local)).next {
                 if effects.row((node, next)).class(slot) == UNKNOWN && seen.insert((node, next, slot)) {
-                    missing.push(((node, next), Some(effects.inboxes[node][slot])));
+                    missing.push(((node, next), Cause::Message(effects.inboxes[node][slot])));
                     open.push((next, slot));
                 }
             }
         }
     }
     missing
+}
+
+/// Lets the classes begin again before each dirty row at which a message may have been untried: they can merge now.
+pub(super) fn reopen_earlier_rows(effects: &mut Effects) {
+    let Effects { dirty, rows, speculation, .. } = effects;
+    let mut open =
+        Vec::from_iter(dirty.iter().copied().filter(|(node, _)| !speculation.is_unrestricted(*node)));
+    while let Some((node, local)) = open.pop() {
+        for &previous in &rows[node][local as usize].previous {
+            if dirty.insert((node, previous)) {
+                open.push((node, previous));
+            }
+        }
+    }
 }
 
 /// Computes the coarsest classes for all known steps, within the classes by [history variables](super::histories).
@@ -94,17 +134,15 @@ fn by_effect(row: &Row, is_single: impl Fn(usize) -> bool) -> Vec<Class> {
 /// Splits the classes whose messages `other` tells apart. Returns whether there were any.
 pub(super) fn split(class_of: &mut [Class], other: &[Class], slots: &[usize]) -> bool {
     let count = slots.iter().map(|slot| class_of[*slot]).max().unwrap_or(DEAD) + 1;
-    // The class in `other` of the messages that keep each number.
-    let mut keeps = vec![UNKNOWN; count.into()];
-    keeps[usize::from(DEAD)] = DEAD;
-    let mut added: BTreeMap<(Class, Class), Class> = BTreeMap::new();
+    // The fate in `other` of the messages that keep each number.
+    let mut keeps = vec![None; count.into()];
+    keeps[usize::from(DEAD)] = Some(Fate::Known(DEAD));
+    let mut added: BTreeMap<(Class, Fate), Class> = BTreeMap::new();
     for &slot in slots {
-        let kept = &mut keeps[usize::from(class_of[slot])];
-        if *kept == UNKNOWN {
-            *kept = other[slot];
-        } else if *kept != other[slot] {
+        let fate = Fate::of(other, slot);
+        if *keeps[usize::from(class_of[slot])].get_or_insert(fate) != fate {
             let next = count + added.len() as Class;
-            class_of[slot] = *added.entry((class_of[slot], other[slot])).or_insert(next);
+            class_of[slot] = *added.entry((class_of[slot], fate)).or_insert(next);
         }
     }
     !added.is_empty()

@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::lossy::LinkKinds;
+use super::speculation::Speculation;
 use super::stop::Stop;
 use crate::model::order;
 use crate::storage::peers::Peers;
@@ -36,8 +38,16 @@ const LOSSY_MESSAGES_MAX: usize = 16_000;
 /// A node and one of its local states.
 pub(super) type Place = (usize, ComponentId);
 
-/// A local state with a message, or with all its own events.
-pub(super) type Input = (Place, Option<MessageId>);
+/// The cause of a handler call.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Cause {
+    /// A timer, an action, a choice, a crash or a restart.
+    Own(EventId),
+    Message(MessageId),
+}
+
+/// A handler call.
+pub(super) type Input = (Place, Cause);
 
 /// A message that can be delivered.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -60,7 +70,7 @@ pub(super) struct Effect {
 /// The effects on one local state.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Row {
-    /// Those of its timers, crash and restart, once they are known.
+    /// Those of its timers, crash and restart that some state has enabled.
     pub(super) own: Option<Vec<(EventId, Vec<Effect>)>>,
     /// The class of each message, by slot.
     pub(super) class_of: Vec<Class>,
@@ -109,10 +119,12 @@ pub(super) struct Effects {
     pub(super) faults: BTreeMap<Miss, Fault>,
     /// The approximate bytes of the rows.
     pub(super) bytes: usize,
+    #[serde(skip)]
+    pub(super) speculation: Speculation,
 }
 
 impl Effects {
-    pub(super) fn new(engine: &Engine<'_>) -> Self {
+    pub(super) fn new(engine: &Engine<'_>, kinds: Option<&LinkKinds>) -> Self {
         let space = &engine.space;
         let has_steps = !engine.settings.step_invariants.is_empty();
         Self {
@@ -123,6 +135,7 @@ impl Effects {
             sees_events: (0..space.len())
                 .map(|i| has_steps || (space.is_observed(i) && space.may_crash(i)))
                 .collect(),
+            speculation: Speculation::new(space, kinds),
             ..Self::default()
         }
     }
@@ -145,6 +158,30 @@ impl Effects {
     /// Returns the message that an event of the first layer delivers, if any.
     pub(super) fn delivered_by(&self, node: usize, event: EventId) -> Option<MessageId> {
         self.by_event.get(&(node, event)).copied()
+    }
+
+    /// Returns whether the handler of the message in a slot may run on a local state at which it may never arrive.
+    pub(super) fn may_speculate(&self, node: usize, slot: usize) -> bool {
+        let sender = self.messages[usize::from(self.inboxes[node][slot])].event.group();
+        self.speculation.is_allowed(sender, node)
+    }
+
+    /// Adds the own events of a node that a tuple enables, and whose handlers have not run.
+    pub(super) fn find_unknown_events(
+        &self,
+        space: &Space,
+        ids: &[ComponentId],
+        node: usize,
+        unknown: &mut Vec<Input>,
+    ) {
+        let place = (node, ids[node]);
+        let known = self.row(place).own.as_deref().unwrap_or_default();
+        for event in space.own_events(node, ids[node]) {
+            let is_known = known.iter().any(|(other, _)| *other == event);
+            if !is_known && space.allows(ids, event) && !space.is_blocked(ids, node, event) {
+                unknown.push((place, Cause::Own(event)));
+            }
+        }
     }
 
     /// Returns the next local state and the messages of a step. One without an effect changes only a history variable.
@@ -266,53 +303,72 @@ impl Effects {
     ) -> Result<Option<Fault>, Stop> {
         order::sort_by(&mut inputs, Ord::cmp);
         inputs.dedup();
+        if let Some(fatal) = self.run_handlers(engine, peers, &inputs)? {
+            return Ok(Some(fatal));
+        }
+
+        // Images come second: by then, the proof of symmetry has numbered their events and run their handlers.
         let mut images = Vec::new();
         for permutation in 1..engine.space.permutations() {
-            images.extend(inputs.iter().map(|(place, message)| {
-                (
-                    engine.space.component_image(*place, permutation),
-                    message.map(|id| self.images[permutation][usize::from(id)]),
-                )
-            }));
+            images.extend(inputs.iter().map(|input| self.image(&engine.space, *input, permutation)));
         }
         order::sort_by(&mut images, Ord::cmp);
         images.dedup();
         images.retain(|image| inputs.binary_search(image).is_err());
-        // Images come second: by then, the proof of symmetry has run their handlers.
-        for inputs in [&inputs, &images] {
-            let events =
-                inputs.iter().flat_map(|input| self.misses(&engine.space, *input)).collect::<Vec<_>>();
-            if let Some(fatal) = self.resolve(engine, peers, events.clone())? {
-                return Ok(Some(fatal));
-            }
-            let space = &engine.space;
-            let crashes = events.iter().flat_map(|miss| with_crashes(space, *miss).skip(1)).collect();
-            if let Some(fatal) = self.resolve(engine, peers, crashes)? {
-                return Ok(Some(fatal));
-            }
+        if let Some(fatal) = self.run_handlers(engine, peers, &images)? {
+            return Ok(Some(fatal));
         }
-        for input @ (place, message) in inputs.into_iter().chain(images) {
-            let mut all = Vec::new();
-            for miss in self.misses(&engine.space, input) {
-                all.push((miss.event, self.effects_of(engine, miss)?));
-            }
-            match message {
-                Some(id) => self.classify(&engine.space, place, id, all.swap_remove(0).1),
-                None => {
-                    self.bytes += all.len() * EFFECT_BYTES;
-                    self.row_mut(place).own = Some(all);
-                }
+
+        for input @ (place, cause) in inputs.into_iter().chain(images) {
+            let effects = self.effects_of(engine, self.step(input))?;
+            match cause {
+                Cause::Message(id) => self.classify(&engine.space, place, id, effects),
+                Cause::Own(event) => self.add_own(&engine.space, place, event, effects),
             }
         }
         Ok(None)
     }
 
-    fn misses(&self, space: &Space, ((node, component), message): Input) -> Vec<Miss> {
-        let miss = |event| Miss { node: node as u32, component, event };
-        match message {
-            Some(id) => vec![miss(self.messages[usize::from(id)].event)],
-            None => space.own_events(node, component).map(miss).collect(),
+    fn image(&self, space: &Space, (place, cause): Input, permutation: usize) -> Input {
+        let cause = match cause {
+            Cause::Message(id) => Cause::Message(self.images[permutation][usize::from(id)]),
+            Cause::Own(event) => Cause::Own(space.event_image((place.0, event), permutation).1),
+        };
+        (space.component_image(place, permutation), cause)
+    }
+
+    /// Returns an input as the engine's tables name it.
+    pub(super) fn step(&self, ((node, component), cause): Input) -> Miss {
+        let event = match cause {
+            Cause::Message(id) => self.messages[usize::from(id)].event,
+            Cause::Own(event) => event,
+        };
+        Miss { node: node as u32, component, event }
+    }
+
+    /// Keeps the node's order of events, so that a trace can repeat a saturation or an acceleration after more of them are known.
+    fn add_own(&mut self, space: &Space, place: Place, event: EventId, effects: Vec<Effect>) {
+        let position = |event: EventId| space.own_events(place.0, place.1).position(|other| other == event);
+        let own = self.row_mut(place).own.get_or_insert_default();
+        let at = own.partition_point(|(other, _)| position(*other) < position(event));
+        own.insert(at, (event, effects));
+        self.bytes += EFFECT_BYTES;
+    }
+
+    /// Enters the steps of inputs in the engine's tables, and then the crashes in their handlers.
+    fn run_handlers(
+        &mut self,
+        engine: &mut Engine<'_>,
+        peers: &Peers,
+        inputs: &[Input],
+    ) -> Result<Option<Fault>, Stop> {
+        let steps = Vec::from_iter(inputs.iter().map(|input| self.step(*input)));
+        if let Some(fatal) = self.resolve(engine, peers, steps.clone())? {
+            return Ok(Some(fatal));
         }
+
+        let crashes = steps.iter().flat_map(|step| with_crashes(&engine.space, *step).skip(1)).collect();
+        self.resolve(engine, peers, crashes)
     }
 
     fn resolve(

@@ -7,14 +7,16 @@
 //! place of saturation and of subsets.
 //!
 //! When the search is exhausted, the starts and all successors of undominated states are dominated. By induction, so is every
-//! reachable state: all reachable tuples, and all steps between them, were checked.
+//! reachable state: all reachable tuples, and all steps between them, were checked. [`closure`] confirms that before the verdict.
 //!
 //! **Precondition:** no property depends on more than that. [`obstacle`] checks the settings. Predicates see an empty network,
 //! and the first that reads it stops the search before any finding counts.
 
 mod antichain;
 mod applies;
+mod certificate;
 mod classes;
+mod closure;
 mod effects;
 mod expand;
 mod histories;
@@ -24,6 +26,7 @@ mod network;
 mod path;
 mod resume;
 mod round;
+mod speculation;
 mod stability;
 mod stop;
 
@@ -33,7 +36,7 @@ use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
-pub(crate) use self::applies::{FIRST_LOOK, obstacle, obstacle_on_any_links, pays, would_apply};
+pub(crate) use self::applies::{FIRST_LOOK, may_weaken, obstacle, obstacle_on_any_links, pays, would_apply};
 use self::effects::{Effects, Input};
 use self::histories::Histories;
 pub(crate) use self::lossy::LinkKinds;
@@ -45,8 +48,8 @@ use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::space::FaultKind;
 use crate::storage::space::pile::Pile;
-use crate::storage::space::{FaultKind, Miss};
 use crate::storage::visited::{SHARD_MAX, SHARDS, mix, state_index};
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
@@ -60,6 +63,9 @@ const TASK: usize = 32;
 
 /// A phase with fewer states than this runs on one thread.
 const SMALL: usize = 48;
+
+/// Without speculation, the states before the first refinement. So early, most messages are untried only because no state has got that far.
+const FIRST_REFINEMENT: u64 = 100;
 
 /// A reduced search.
 pub(crate) struct Reduced<'s> {
@@ -114,7 +120,8 @@ impl<'s> Reduced<'s> {
         (engine.commutation, engine.is_reduced) = (false, true);
         engine.properties.network_readers = Some(Mutex::default());
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
-        let visited = Visited { effects: Effects::new(&engine), shards, ..Visited::default() };
+        let visited =
+            Visited { effects: Effects::new(&engine, kinds.as_ref()), shards, ..Visited::default() };
         Self {
             engine,
             peers: Peers::none(),
@@ -172,18 +179,26 @@ impl<'s> Reduced<'s> {
         let own = self.visited.shards.iter().filter_map(Shard::next_rank).min();
         match self.peers.all(own)?.into_iter().flatten().min() {
             // Refining on the way, too, keeps a search that never ends from missing shallow states.
-            Some(rank) if self.visited.states <= self.visited.refined_at * 2 => self.round(rank)?,
+            Some(rank) if self.visited.states <= self.next_refinement() => self.round(rank)?,
             rank => {
                 let Visited { effects, shards, .. } = &mut self.visited;
                 self.histories.read((&self.engine.space, self.peers), shards, effects)?;
                 if rank.is_none() && effects.dirty.is_empty() {
-                    self.check_stability()?;
+                    self.check_proof()?;
                     return Err(Verdict::Exhausted.into());
                 }
                 self.refine()?;
             }
         }
         self.end_round()
+    }
+
+    /// Returns the number of states beyond which the classes are refined, although states are still queued.
+    fn next_refinement(&self) -> u64 {
+        let Visited { effects, refined_at, .. } = &self.visited;
+        let speculates = (0..effects.rows.len()).all(|node| effects.speculation.is_unrestricted(node));
+        let first = if speculates { 0 } else { FIRST_REFINEMENT };
+        first.max(refined_at * 2)
     }
 
     fn split_starts(&mut self, starts: &[State]) -> Result<(), Stop> {
@@ -346,14 +361,10 @@ impl<'s> Reduced<'s> {
         let effects = &mut self.visited.effects;
         let inputs = unknown.iter().map(|(input, _)| *input).collect();
         let Some(fatal) = effects.learn(&mut self.engine, self.peers, inputs)? else { return Ok(()) };
-        let Miss { node, component, event } = fatal.miss;
-        let node = node as usize;
-        let input = ((node, component), effects.delivered_by(node, event));
-        let is_budgeted = self.engine.space.has_shared_budget(node, event);
         let caller =
-            unknown.iter().find_map(|(wanted, caller)| caller.filter(|_| *wanted == input && !is_budgeted));
+            unknown.iter().find_map(|(input, caller)| caller.filter(|_| effects.step(*input) == fatal.miss));
         let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?)?;
-        ancestry.1.push((node, event));
+        ancestry.1.push((fatal.miss.node as usize, fatal.miss.event));
         Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)?))))
     }
 
@@ -381,6 +392,7 @@ impl<'s> Reduced<'s> {
         if effects.learn(&mut self.engine, self.peers, classes::missing_inputs(effects))?.is_some() {
             return Err(fatal_on_speculation());
         }
+        classes::reopen_earlier_rows(effects);
         let by_history = self.histories.classes(&mut self.engine, self.peers, effects)?;
         let places = classes::refine(effects, &self.engine.space, &by_history);
         if places.is_empty() {

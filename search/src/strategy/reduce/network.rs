@@ -1,6 +1,6 @@
 //! The messages of one state: their saturation, and the key by which subsumption compares them.
 
-use super::effects::{Class, DEAD, Effect, Effects, Input, MessageId, UNKNOWN};
+use super::effects::{Cause, Class, DEAD, Effect, Effects, Input, MessageId, UNKNOWN};
 use crate::storage::space::{ComponentId, EventId, Space};
 
 /// The number of new messages after which saturation stops: two stateless nodes can answer each other forever. The silent
@@ -129,11 +129,9 @@ impl Network {
             }
         };
         for place @ (node, _) in ids.iter().copied().take(effects.rows.len()).enumerate() {
-            match &effects.row(place).own {
-                Some(own) => {
-                    own.iter().for_each(|(event, all)| take(&mut self.present, messages, (node, *event), all))
-                }
-                None => unknown.push((place, None)),
+            effects.find_unknown_events(space, ids, node, unknown);
+            for (event, all) in effects.row(place).own.iter().flatten() {
+                take(&mut self.present, messages, (node, *event), all);
             }
         }
         let mut next = 0;
@@ -143,7 +141,7 @@ impl Network {
             let node = usize::from(message.to);
             let row = effects.row((node, ids[node]));
             match row.class(message.slot.into()) {
-                UNKNOWN => unknown.push(((node, ids[node]), Some(id))),
+                UNKNOWN => unknown.push(((node, ids[node]), Cause::Message(id))),
                 DEAD => {}
                 // Until the next refinement, the messages of a class may differ for a history variable.
                 class if self.key.insert(effects.key_bit(node, class)) || space.sees_all => {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::effects::{Effects, successor, with_crashes};
 use super::expand::Expanded;
 use super::round::{Hit, Worker};
+use super::speculation::Speculation;
 use super::stop::Stop;
 use super::{Reduced, Visited};
 use crate::storage::space::{Miss, Space};
@@ -25,6 +26,7 @@ impl Reduced<'_> {
         let Some(files) = &mut self.files else { return Ok(false) };
         let Some(resumed) = files.resume::<(Visited, Duration)>(&mut self.engine)? else { return Ok(false) };
         (self.visited, self.engine.elapsed_before) = resumed.search;
+        self.visited.effects.speculation = Speculation::new(&self.engine.space, self.kinds.as_ref());
         if resumed.faults != self.visited.effects.faults.len() {
             return Err(files.other_handlers().into());
         }

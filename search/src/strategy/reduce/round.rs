@@ -174,7 +174,7 @@ impl<'a> Worker<'a> {
                 return true;
             }
             if !is_full {
-                shard.add_state(tuple, (origin, depth), &messages, &network.key.0, |_| true);
+                shard.add_state(tuple, (origin, depth), &messages, &network.key.0);
                 out.states.push((depth, hash.wrapping_add(messages.len() as u64), orbit));
             }
             is_full
@@ -220,10 +220,8 @@ impl<'a> Worker<'a> {
             return false;
         }
 
-        // Where messages pile up, each state would otherwise evict the one before it, and none would be expanded.
-        shard.add_state(tuple, (origin, depth), network, &key.0, |other| {
-            let is_due = other.is_queued && other.depth < depth;
-            !is_due && inclusion.includes(own, other.network())
+        let depth = shard.add_lossy_state(tuple, (origin, depth), network, &key.0, |other| {
+            inclusion.includes(own, other.network())
         });
         out.states.push((depth, hash.wrapping_add(network.len() as u64), 1));
         if inclusion.backlog > BACKLOG_MAX {

@@ -7,16 +7,15 @@
 use std::collections::BTreeSet;
 
 use super::Reduced;
-use super::effects::{DEAD, Place, Row, UNKNOWN};
+use super::classes::Fate;
+use super::effects::{DEAD, Place, Row};
 use super::histories::{Values, changes};
 use super::stop::Stop;
 use crate::storage::space::ComponentId;
 
-const UNSTABLE: &str = "its classes of messages are not stable, which is a bug in the checker";
-
 impl Reduced<'_> {
-    /// Turns the reduction off unless all classes are stable.
-    pub(super) fn check_stability(&mut self) -> Result<(), Stop> {
+    /// Returns whether all classes are stable.
+    pub(super) fn is_stable(&mut self) -> Result<bool, Stop> {
         let mut is_stable = true;
         for node in 0..self.visited.effects.rows.len() {
             for local in 0..self.visited.effects.rows[node].len() as ComponentId {
@@ -32,10 +31,7 @@ impl Reduced<'_> {
         }
 
         // Each process has seen only its own tuples.
-        if self.peers.all(is_stable)?.contains(&false) {
-            return Err(Stop::Unsound(UNSTABLE.to_owned()));
-        }
-        Ok(())
+        Ok(!self.peers.all(is_stable)?.contains(&false))
     }
 
     /// Keeps the supervisor from taking a long check for a hang. That is a system call, so it is rare.
@@ -59,10 +55,10 @@ impl Reduced<'_> {
     fn agrees_after_steps(&self, place @ (node, _): Place) -> bool {
         let effects = &self.visited.effects;
         let row = effects.row(place);
-        row.next.iter().map(|next| effects.row((node, *next))).all(|next| {
-            row.known().all(|(slot, _)| next.class(slot) != UNKNOWN)
-                && is_constant_in_classes(row, DEAD, |slot| next.class(slot))
-        })
+        row.next
+            .iter()
+            .map(|next| effects.row((node, *next)))
+            .all(|next| is_constant_in_classes(row, Fate::Known(DEAD), |slot| Fate::of(&next.class_of, slot)))
     }
 
     fn agrees_on_histories(&mut self, place: Place, values: &Values) -> bool {
@@ -108,6 +104,7 @@ fn is_constant_in_classes<T: Clone + PartialEq>(
 
 #[cfg(test)]
 mod tests {
+    use super::super::effects::UNKNOWN;
     use super::*;
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::{Entry, Lossy, is_unlimited, message_of, start_of_group};
 use crate::storage::space::{ComponentId, EventId};
-use crate::strategy::reduce::effects::{Class, DEAD, Input, UNKNOWN};
+use crate::strategy::reduce::effects::{Cause, Class, DEAD, Input, UNKNOWN};
 use crate::strategy::reduce::network::Bits;
 use crate::strategy::work::{ENTRIES_PER_WORK, Work};
 
@@ -52,7 +52,7 @@ impl Placed<'_> {
     pub(in crate::strategy::reduce) fn unknown_inputs(self) -> impl Iterator<Item = Input> {
         self.network.iter().filter(move |entry| self.class(**entry) == UNKNOWN).map(move |entry| {
             let node = usize::from(self.lossy.message(*entry).to);
-            ((node, self.ids[node]), Some(message_of(*entry)))
+            ((node, self.ids[node]), Cause::Message(message_of(*entry)))
         })
     }
 

@@ -119,10 +119,8 @@ impl<'a> Accelerator<'a> {
             growths += usize::from(self.repeat_loops(network));
         }
 
-        for place in ids.iter().copied().take(kinds.nodes).enumerate() {
-            if effects.row(place).own.is_none() {
-                self.lacking.unknown.push((place, None));
-            }
+        for node in 0..kinds.nodes {
+            effects.find_unknown_events(&self.engine.space, ids, node, &mut self.lacking.unknown);
         }
     }
 
@@ -161,11 +159,13 @@ impl<'a> Accelerator<'a> {
     }
 
     fn follow_own_events(&mut self, site: &mut Site<'_>, before: Option<usize>) {
-        let place = (self.loops.node, self.local_after(site, before));
-        let Some(own) = &self.lossy.effects.row(place).own else {
-            return self.lacking.unknown.push((place, None));
-        };
-        for (event, effects) in own {
+        let effects = self.lossy.effects;
+        let place @ (node, local) = (self.loops.node, self.local_after(site, before));
+        site.ids.clone_into(&mut self.after);
+        self.after[node] = local;
+        effects.find_unknown_events(&self.engine.space, &self.after, node, &mut self.lacking.unknown);
+
+        for (event, effects) in effects.row(place).own.iter().flatten() {
             if let Some(effect) = effects.first() {
                 self.follow(site, before, *event, effect);
             }

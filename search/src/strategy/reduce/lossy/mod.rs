@@ -25,10 +25,10 @@ use super::effects::{Effects, Message, MessageId};
 pub(super) type Entry = u16;
 
 /// The flag of an entry that stands for any number of copies.
-const UNLIMITED: Entry = 1 << 15;
+pub(super) const UNLIMITED: Entry = 1 << 15;
 
 /// The flag of an unlimited entry that forms a *group* with the one before it. The copies of a group are mixed in every order.
-const JOINED: Entry = 1 << 14;
+pub(super) const JOINED: Entry = 1 << 14;
 
 #[inline]
 pub(super) fn message_of(entry: Entry) -> MessageId {
@@ -63,6 +63,10 @@ impl LinkKinds {
             has_duplicates: by_link.contains(&Links::Duplicating),
             by_link,
         }
+    }
+
+    pub(super) fn between(&self, from: usize, to: usize) -> Links {
+        self.by_link[to * self.nodes + from]
     }
 }
 

@@ -1,0 +1,74 @@
+//! The facts of a report's coverage that weaker links could change.
+//!
+//! A proof on weaker links has seen all that can happen on the real ones, and perhaps more. The search on the real links has seen only
+//! what does happen, and perhaps less. Once it has every sighting of the proof, the coverage is therefore exact.
+
+use std::collections::BTreeSet;
+
+use super::Searched;
+use crate::model::state::State;
+use crate::results::Coverage;
+use crate::settings::Settings;
+use crate::strategy::engine::actions::ActionUse;
+use crate::strategy::engine::tally::Tally;
+use crate::strategy::engine::{Engine, reported};
+
+/// Something that has happened in a search. Invariants, actions and prunes are numbered.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Sighting {
+    InvariantApplies(usize),
+    ActionHappens(usize),
+    BudgetCuts(usize),
+    PruneCuts(usize),
+    UnknownReceiver(String),
+    IgnoredField(String),
+}
+
+pub(super) type Sightings = BTreeSet<Sighting>;
+
+/// Returns the sightings of a search so far.
+pub(super) fn of(engine: &Engine<'_>, start: &State) -> Sightings {
+    let Engine { settings, space, properties, pruned, starts, .. } = engine;
+    let mut all = Sightings::new();
+
+    let applies = |number: &usize| !properties.is_vacuous(*number, space, &starts[0]);
+    all.extend((0..settings.invariants.len()).filter(applies).map(Sighting::InvariantApplies));
+    all.extend((0..pruned.len()).filter(|number| pruned[*number] > 0).map(Sighting::PruneCuts));
+
+    for (number, action) in ActionUse::of_tables(start, space).iter().enumerate() {
+        all.extend(action.has_happened.then_some(Sighting::ActionHappens(number)));
+        all.extend(action.is_cut.then_some(Sighting::BudgetCuts(number)));
+    }
+
+    let coverage = reported(settings, || Coverage {
+        ignored_fields: space.unserialized(start).list(),
+        ..Tally::of(space).coverage(start)
+    });
+    all.extend(coverage.unknown_receivers.into_iter().map(Sighting::UnknownReceiver));
+    all.extend(coverage.ignored_fields.into_iter().map(Sighting::IgnoredField));
+    all
+}
+
+/// A proof on weaker links.
+pub(super) struct Proof {
+    pub(super) searched: Searched,
+    pub(super) sightings: Sightings,
+}
+
+impl Proof {
+    /// Returns its report, without the credit for anything that the real links have not shown. Its reservations stay.
+    pub(super) fn restricted_to(self, real: &Sightings, settings: &Settings) -> Searched {
+        let Self { mut searched, sightings } = self;
+        for sighting in sightings.difference(real) {
+            match *sighting {
+                Sighting::InvariantApplies(number) => {
+                    let name = settings.invariants[number].name().to_owned();
+                    searched.results.coverage.vacuous_invariants.push(name);
+                }
+                Sighting::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
+                _ => {}
+            }
+        }
+        searched
+    }
+}
