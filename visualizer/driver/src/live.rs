@@ -71,12 +71,19 @@ pub(crate) fn ground(
         Some(encoded) => in_a_run(way, encoded, scenario, supervision)?,
         None => State::supervised(&scenario.system, supervision).map_err(|error| error.to_string())?,
     };
+    let mut goals = scenario.goals.clone();
+    if let Some(end) = &search.setup.requirements.end
+        && goals.iter().all(|goal| goal.name() != end.name())
+        && way.predicates.iter().any(|recorded| recorded.name == end.name())
+    {
+        goals.push(end.clone());
+    }
     let asked = Asked {
         supervision,
         invariants: scenario.invariants.clone(),
         step_invariants: scenario.step_invariants.clone(),
         monitors: scenario.monitors.clone(),
-        goals: scenario.goals.clone(),
+        goals,
         prunes: Vec::new(),
     };
     let rules = lab.rules(&search.lab_options, &scenario.system);

@@ -80,6 +80,7 @@ const _: fn(Check, SearchOption) -> Check = |check, option| match option {
     SearchOption::CanFinish => check.can_finish(),
     SearchOption::Livelock => check.livelock(),
     SearchOption::Reduce => check.reduce(),
+    SearchOption::NoWeakerLinks => check.no_weaker_links(),
     SearchOption::Symmetry => check.symmetry(),
     SearchOption::Checkpoint(folder) => check.checkpoint(folder),
     SearchOption::Lose(messages) => check.lose(messages),
@@ -231,7 +232,7 @@ impl Check {
     }
 
     /// Fails on a [suspicious](search::Omission::is_suspicious) omission, such as an invariant that applies to nothing. Otherwise a pass
-    /// only mentions it.
+    /// only mentions it. It also fails at a `todo!` in a generated system, which is otherwise skipped.
     pub fn strict(self) -> Self {
         self.with(SearchOption::Strict)
     }
@@ -241,7 +242,8 @@ impl Check {
         self.with(SearchOption::Verbose)
     }
 
-    /// Also fails on a deadlock: a state that satisfies no goal, and that no event changes.
+    /// Also fails on a deadlock: a state that no event changes, and in which the model may not [end](Model::ends_when). By default, it
+    /// may end wherever a goal holds.
     pub fn deadlock(self) -> Self {
         self.with(SearchOption::Stuck)
     }
@@ -316,6 +318,12 @@ impl Check {
         self.strategy(Strategy::Auto, seed)
     }
 
+    /// Keeps [`auto`](Self::auto), and the second phase of a default check, to the model's own links. Otherwise they also try the proof on
+    /// links that lose, duplicate or reorder messages. Use it if your code would abort or fill the memory there.
+    pub fn no_weaker_links(self) -> Self {
+        self.with(SearchOption::NoWeakerLinks)
+    }
+
     /// Takes random walks. They only sample, so passing needs [`accept_bound`](Self::accept_bound).
     pub fn random(self, seed: u64) -> Self {
         self.strategy(Strategy::Random, seed)
@@ -383,6 +391,8 @@ impl Check {
         self.job.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
         let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
+        self.job.query.on_weaker_links =
+            Some(|| notices::weaker_links(test_name().as_deref().unwrap_or(UNNAMED)));
         let Query { settings, reachable, running, .. } = &mut self.job.query;
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);

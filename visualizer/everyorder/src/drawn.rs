@@ -35,6 +35,10 @@ impl Generator for Systems<'_> {
         Ok(job)
     }
 
+    fn skips_unwritten(&self) -> bool {
+        !self.job.query.strict
+    }
+
     fn describe(&self, job: &mut Job, _: &Query) -> String {
         let options =
             job.generated_options().iter().map(|option| format!("{}: {}", option.name, option.value));

@@ -155,6 +155,19 @@ impl Model {
         self
     }
 
+    /// Says where an execution may stop, such as "no request is waiting". [`Check::deadlock`](crate::Check::deadlock) reports one that stops
+    /// anywhere else. After several calls, any of their predicates is enough.
+    ///
+    /// Without it, an execution may stop wherever a [goal](Self::goal) holds. The goal "a request was served" would then hide a
+    /// deadlock at the second request.
+    pub fn ends_when(mut self, end: Predicate) -> Self {
+        self.requirements.end = Some(match &self.requirements.end {
+            Some(earlier) => earlier.or(&end),
+            None => end,
+        });
+        self
+    }
+
     /// Adds a property that the environment guarantees, such as "at most one node is down". A state that violates it is neither
     /// checked nor expanded.
     pub fn assume(mut self, assumption: Predicate) -> Self {

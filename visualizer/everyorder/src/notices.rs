@@ -1,5 +1,6 @@
 //! Messages during a search. They are written to the standard error stream itself, because tests capture `eprintln!`.
 
+use std::cell::Cell;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once, PoisonError};
@@ -49,6 +50,21 @@ pub(crate) fn warn_if_unoptimized() {
 pub(crate) fn passed(name: &str, report: &str) {
     let text = format!("{name}: {}\n", report.replace('\n', "\n  "));
     let _closed = io::stderr().write_all(text.as_bytes());
+}
+
+/// Explains in advance, once in a test, an end of the process after which nothing can be printed.
+pub(crate) fn weaker_links(name: &str) {
+    thread_local! {
+        static IS_EXPLAINED: Cell<bool> = const { Cell::new(false) };
+    }
+
+    if !IS_EXPLAINED.replace(true) {
+        let text = format!(
+            "{name}: note: trying a proof on weaker links, which lose, duplicate or reorder messages that yours do not.\n  \
+             If the process now aborts or runs out of memory, your code may rely on its links: add `.no_weaker_links()`.\n"
+        );
+        let _closed = io::stderr().write_all(text.as_bytes());
+    }
 }
 
 /// Prints whole lines with the test's name, since tests run side by side. `running` describes the present search.

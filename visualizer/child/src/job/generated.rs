@@ -1,7 +1,7 @@
 //! The systems that a lab generates for `auto`, and their jobs.
 
 use framework::linearizability::Monitor;
-use framework::testing::{Bound, Delivery, Lab, LabOptions, Predicate, Scenario, StepPredicate};
+use framework::testing::{Bound, Delivery, Lab, LabOptions, Predicate, StepPredicate};
 use search::{DrawnOption, Query, Unsearched, Variation};
 use shell::{DRIFT_OPTION, LINKS_OPTION};
 
@@ -43,13 +43,10 @@ impl Generated {
         match Setup::of(lab, &variation.options) {
             Ok(setup) => Ok(Self { variation, setup, bounds: lab.bounds() }),
             Err(NoScenario::Refused(reason)) => Err(Unsearched::Refused(reason)),
-            Err(NoScenario::Panicked { lab, text }) => Err(match unwritten(&text) {
-                Some(reason) => Unsearched::Refused(reason),
-                None => Unsearched::Error(NoScenario::Panicked {
-                    lab,
-                    text: format!("{text}\nin the system with {variation}"),
-                }),
-            }),
+            Err(NoScenario::Panicked { lab, text }) => Err(Unsearched::Error(NoScenario::Panicked {
+                lab,
+                text: format!("{text}\nin the system with {variation}"),
+            })),
         }
     }
 }
@@ -68,7 +65,7 @@ impl Job {
         }
 
         let mut job = Self { setup, lab_options: variation.options, ..self.clone() };
-        exchange(&mut job.query, &self.setup.scenario, &job.setup.scenario);
+        exchange(&mut job.query, &self.setup, &job.setup);
         job.query.guidance = job.setup.guidance.clone();
 
         // These are part of a system, so the new one does not have them yet.
@@ -135,7 +132,9 @@ pub(super) fn unwritten(panic: &str) -> Option<String> {
 }
 
 /// Replaces the properties of one scenario by those of another, and keeps what was added or removed since.
-fn exchange(query: &mut Query, old: &Scenario, new: &Scenario) {
+fn exchange(query: &mut Query, old_setup: &Setup, new_setup: &Setup) {
+    let old = &old_setup.scenario;
+    let new = &new_setup.scenario;
     let settings = &mut query.settings;
     replace(&mut settings.invariants, &old.invariants, &new.invariants, Predicate::name);
     replace(&mut settings.step_invariants, &old.step_invariants, &new.step_invariants, StepPredicate::name);
@@ -146,7 +145,7 @@ fn exchange(query: &mut Query, old: &Scenario, new: &Scenario) {
         replace(&mut settings.goals, &old.goals, &new.goals, Predicate::name);
     }
     if let Some(ends) = &mut settings.stuck {
-        replace(ends, &old.goals, &new.goals, Predicate::name);
+        replace(ends, old_setup.ends(), new_setup.ends(), Predicate::name);
     }
 }
 

@@ -137,10 +137,10 @@ options! { |job|
         traits: [NeedsGoals],
         effect: job.query.settings.goals = job.query.reachable.clone(),
     }
-    /// Look for deadlocks: states that satisfy no goal and that no event changes
+    /// Look for deadlocks: states that no event changes, and that satisfy no goal (or not `ends_when`, if the model has it)
     "stuck" => Stuck {
         arg: flag(SEARCH),
-        effect: job.query.settings.stuck = Some(job.query.reachable.clone()),
+        effect: job.query.settings.stuck = Some(job.setup.ends().to_vec()),
     }
     /// Also check that each goal is reachable from every state
     "can-finish" => CanFinish {
@@ -159,6 +159,12 @@ options! { |job|
         arg: flag(SEARCH),
         traits: [NotForDoctor],
         effect: job.query.reduce = true,
+    }
+    /// Keep `auto` from trying a proof on links that lose, duplicate or reorder more than the system's own
+    "no-weaker-links" => NoWeakerLinks {
+        arg: flag(SEARCH),
+        traits: [NotForDoctor],
+        effect: job.query.no_weaker_links = true,
     }
     /// Symmetry reduction: visit one of the states that differ only by a permutation of servers
     "symmetry" => Symmetry {

@@ -22,6 +22,11 @@ pub trait Generator {
 
     /// Returns the note that tells the user where a search has found something. It may also change the job's command.
     fn describe(&self, job: &mut Job, query: &Query) -> String;
+
+    /// Returns whether a system that stops at a `todo!` before its first event is skipped. Otherwise that is a failure.
+    fn skips_unwritten(&self) -> bool {
+        true
+    }
 }
 
 /// The reason why a job has no answer.
@@ -135,7 +140,11 @@ fn search_generated(
     adapt: &dyn Fn(&mut Query),
     finders: &mut Vec<Finder>,
 ) -> Result<Report, Unsearched<JobError>> {
+    let unwritten = |panic: &str| unwritten(panic).filter(|_| generator.skips_unwritten());
     let job = generator.generate(turn).map_err(|unsearched| match unsearched {
+        Unsearched::Error(NoScenario::Panicked { text, .. }) if let Some(reason) = unwritten(&text) => {
+            Unsearched::Refused(reason)
+        }
         Unsearched::Refused(reason) => Unsearched::Refused(reason),
         Unsearched::Error(problem) => Unsearched::Error(JobError::System(problem)),
         _ => Unsearched::Absent,

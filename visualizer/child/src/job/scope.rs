@@ -184,7 +184,7 @@ impl<'a> Scope<'a> {
 
         let others = self.own().filter(|it| !it.vacuous && self.is_established(it));
         for obligation in others {
-            let Some(claim) = claim(obligation) else { continue };
+            let Some(claim) = self.claim(obligation) else { continue };
             // A deadlock shows only when a state is expanded, so that check lags behind the invariants.
             checked.push(match obligation.status {
                 Status::UpToDepth { depth, .. } => {
@@ -235,6 +235,9 @@ impl<'a> Scope<'a> {
             }
         }
         unchecked.extend(Omission::phrases(others));
+        if self.job.setup.requirements.end.is_some() && self.job.query.settings.stuck.is_none() {
+            unchecked.push("deadlock".to_owned());
+        }
         if let Some(drift) = self.job.setup.scenario.system.drift() {
             unchecked.push(format!("clock drift beyond {drift}"));
         }
@@ -247,7 +250,7 @@ impl<'a> Scope<'a> {
                 Kind::Systems if obligation.status != Status::Exhausted && self.extent == Extent::All => {
                     unchecked.push("further generated systems".to_owned());
                 }
-                _ if !self.is_established(obligation) => unchecked.extend(claim(obligation)),
+                _ if !self.is_established(obligation) => unchecked.extend(self.claim(obligation)),
                 _ => {}
             }
         }
@@ -292,19 +295,30 @@ impl<'a> Scope<'a> {
         }
         listed(&parts)
     }
-}
 
-/// Names a property of whole runs.
-fn claim(obligation: &Obligation) -> Option<String> {
-    let name = &obligation.name;
-    Some(match obligation.kind {
-        Kind::Deadlock => "freedom from deadlock".to_owned(),
-        Kind::CanFinish => format!("that `{name}` stays reachable"),
-        Kind::Livelock => format!("that every fair run reaches `{name}`"),
-        Kind::Liveness => format!("`{name}`"),
-        Kind::Healing => "liveness after faults".to_owned(),
-        _ => return None,
-    })
+    /// Names a property of whole runs.
+    fn claim(&self, obligation: &Obligation) -> Option<String> {
+        let name = &obligation.name;
+        Some(match obligation.kind {
+            Kind::Deadlock => self.claim_on_deadlock(),
+            Kind::CanFinish => format!("that `{name}` stays reachable"),
+            Kind::Livelock => format!("that every fair run reaches `{name}`"),
+            Kind::Liveness => format!("`{name}`"),
+            Kind::Healing => "liveness after faults".to_owned(),
+            _ => return None,
+        })
+    }
+
+    /// Names the end states, since a goal that stays true also accepts every later deadlock.
+    fn claim_on_deadlock(&self) -> String {
+        let ends = self.job.query.settings.stuck.iter().flatten();
+        let ends = Vec::from_iter(ends.map(|end| format!("`{}`", end.name())));
+        if ends.is_empty() {
+            "freedom from deadlock".to_owned()
+        } else {
+            format!("that every execution that stops satisfies {}", ends.join(" or "))
+        }
+    }
 }
 
 fn crashes(count: u16) -> String {

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use framework::testing::predicate::Rule;
-use framework::testing::{Guidance, Lab, LabOptions, Requirements, Scenario, guard};
+use framework::testing::{Guidance, Lab, LabOptions, Predicate, Requirements, Scenario, guard};
 
 /// The reason why the system could not be built.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +72,11 @@ impl Setup {
             rules: lab.rules(options, &scenario.system),
             scenario,
         })
+    }
+
+    /// Returns the predicates of which an execution that stops must satisfy one.
+    pub(super) fn ends(&self) -> &[Predicate] {
+        self.requirements.end.as_ref().map_or(&self.scenario.goals, std::slice::from_ref)
     }
 }
 

@@ -174,7 +174,10 @@ fn a_check_of_progress_claims_only_the_states_that_it_has_expanded() {
     for check in [check.clone(), check.clone().lose(0)] {
         let report = check.max_depth(2).verbose().run();
         let text = report.to_string();
-        assert!(text.contains("freedom from deadlock after up to 1 event,"), "{report}");
+        assert!(
+            text.contains(&format!("stops satisfies `{}` after up to 1 event,", at(1).name())),
+            "{report}"
+        );
         assert!(report.is_ok() && text.contains("checked up to depth 1: no deadlock"), "{report}");
         assert!(text.contains("not checked: states beyond depth 1; crashes;"), "{report}");
     }

@@ -32,6 +32,8 @@ enum Quirk {
     PokesAlways,
     /// The server sets a lease, so that the search tracks time.
     HoldsLease,
+    /// A second copy of a reply ends the process.
+    FearsCopy,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -137,6 +139,9 @@ impl Node for Caller {
                     ctx.send(SERVER, Message::Poke);
                 }
             }
+            Message::Reply { number, .. } if self.quirk == Quirk::FearsCopy && number <= self.number => {
+                std::process::abort()
+            }
             Message::Notice if self.number == 2 => self.has_notice = true,
             Message::Notice => assert!(self.quirk != Quirk::FearsNotice || !self.pauses()),
             _ => {}
@@ -202,6 +207,12 @@ fn reduce_and_a_large_search_of_auto_skip_pauses_in_which_nothing_happens() {
     let check = check(model(Quirk::None));
     assert_eq!([check.clone(), check.clone().reduce(), check.auto()].map(skips), [false, true, false]);
     assert!(skips(Check::new(crate::protocols::model("single", 3).unwrap()).links(Links::AtMostOnce).auto()));
+}
+
+#[test]
+fn a_paused_client_gets_no_copy_that_its_links_rule_out() {
+    let text = crate::proofs::concludes(Conclusion::Passed, check(model(Quirk::FearsCopy)).reduce());
+    assert!(text.contains("lazy clients needed no search"), "{text}");
 }
 
 #[test]

@@ -16,7 +16,8 @@ fn check(name: &str, size: u8, links: Links) -> Check {
 
 /// Returns the details of a check, which must have this conclusion.
 #[track_caller]
-fn concludes(conclusion: Conclusion, check: Check) -> String {
+pub(crate) fn concludes(conclusion: Conclusion, check: Check) -> String {
+    search::certify_proofs();
     let report = check.verbose().run();
     assert_eq!(report.conclusion(), conclusion, "{report}");
     report.to_string()
