@@ -2,11 +2,13 @@
 
 use std::env;
 
-/// Calls `test` with the seeds below `core`, and with the quarter of the next `rest` that [`designs::sample`] selects.
+/// Calls `test` with the seeds below `core`, and with the quarter of the next `rest` that [`designs::sample`] selects. All their
+/// proofs are certified.
 ///
 /// `SEARCH_SYSTEMS` replaces them by one seed, or by a range such as `0..20000`. Returns whether the core was tested, without which
 /// a caller cannot expect results of every kind.
 pub fn systems(core: u64, rest: u64, test: impl FnMut(u64)) -> bool {
+    search::certify_proofs();
     let Ok(chosen) = env::var("SEARCH_SYSTEMS") else {
         let first = core + rest / 4 * (designs::sample() as u64 % 4);
         (0..core).chain(first..first + rest / 4).for_each(test);

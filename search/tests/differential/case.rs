@@ -81,6 +81,27 @@ impl Case {
         }
     }
 
+    /// Draws a finite system with so many states, and so few tuples, that `auto` is likely to try weaker links.
+    pub(super) fn draw_large(seed: u64, without: &[Feature]) -> Self {
+        use Feature::*;
+        let dice = &mut Dice::keyed(seed, b"large");
+        let is_redundant = |graph: &Graph| {
+            let tuples = ahash::AHashSet::from_iter(graph.worlds.iter().map(|it| (&it.nodes, it.history)));
+            graph.worlds.len() >= 1_200.max(4 * tuples.len())
+        };
+        loop {
+            // The reduction alone decides a system of this size on other links.
+            let features = features(
+                dice,
+                &[&[Duplicating, AtMostOnce, Fifo, Clocks, Clients, Cancels], without].concat(),
+            );
+            let setup = Setup::draw(features, dice);
+            if let Some(graph) = Graph::of(&setup, Semantics::Safety, 4_000).filter(is_redundant) {
+                return Self::new(seed, setup, graph, dice);
+            }
+        }
+    }
+
     fn new(seed: u64, setup: Setup, graph: Graph, dice: &mut Dice) -> Self {
         let program = setup.program;
         let [excluded, prune] = [Feature::Assumption, Feature::Prune].map(|feature| {

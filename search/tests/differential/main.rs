@@ -6,7 +6,7 @@
 //! | [`nodes`] | interprets the system for the engine |
 //! | [`enumerator`], [`clocks`], [`graph`] | interpret it without the engine |
 //! | [`safety`], [`liveness`] | judge its graph |
-//! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`], [`proofs`] | compare the engine with them |
+//! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`], [`proofs`], [`weaker`], [`foreign`] | compare the engine with them |
 //! | [`laws`] | compares whole queries with each other |
 
 #![expect(
@@ -20,6 +20,7 @@ mod case;
 mod claims;
 mod clocks;
 mod enumerator;
+mod foreign;
 mod generator;
 mod graph;
 mod laws;
@@ -31,6 +32,7 @@ mod runs;
 mod safety;
 mod searches;
 mod steps;
+mod weaker;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;

@@ -23,7 +23,7 @@ pub(super) fn address(node: u8) -> Address {
     }
 }
 
-fn number(wanted: Address) -> u8 {
+pub(super) fn number(wanted: Address) -> u8 {
     (0..).find(|node| address(*node) == wanted).unwrap()
 }
 
@@ -58,7 +58,7 @@ impl Wire {
         }
     }
 
-    fn body(self) -> Body {
+    pub(super) fn body(self) -> Body {
         match self {
             Self::Plain(body) => body,
             Self::Skipping { even, odd } => Body::Note(even + odd),
@@ -80,7 +80,7 @@ fn saved(durable: &Payload) -> u8 {
 }
 
 /// A node. `TYPE` only makes different types: two of servers, and one of clients.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Machine<const TYPE: u8> {
     program: Program,
     is_fragile: bool,
@@ -192,8 +192,13 @@ impl Setup {
             system.add_client(address(client), Machine::<2>::new(program, false), workload).unwrap();
         }
         system.set_pace(if self.is_lazy { Pace::Lazy } else { Pace::Adaptive });
+        self.add_actions(&mut system);
+        system
+    }
+
+    pub(super) fn add_actions(&self, system: &mut System) {
         for &drawn in &self.actions {
-            let nodes = program.nodes().filter(|node| self.has_action(*node, &drawn)).map(address);
+            let nodes = self.program.nodes().filter(|node| self.has_action(*node, &drawn)).map(address);
             let guard = move |server: &Machine<0>| server.fields.mode != drawn.unless;
             let mut action = Action::new(drawn.value).at(nodes).when(guard);
             if let Some(times) = drawn.budget_per_node {
@@ -204,7 +209,6 @@ impl Setup {
             }
             system.add_action(if drawn.is_optional { action.optional() } else { action }).unwrap();
         }
-        system
     }
 
     /// Returns the faults and the switches, for one thread.

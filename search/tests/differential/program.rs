@@ -70,7 +70,7 @@ pub(super) struct Timer {
 }
 
 /// A handler with its arguments.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Call {
     Init,
     Recover(Option<u8>),

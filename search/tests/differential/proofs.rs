@@ -33,7 +33,7 @@ fn query(case: &Case, question: &Question, comparison: &Comparison<'_>) -> Query
 }
 
 /// Checks that the enumerator has no finding, and no state that a proof has not seen.
-fn check_proof(question: &Question, comparison: &Comparison<'_>) {
+pub(super) fn check_proof(question: &Question, comparison: &Comparison<'_>) {
     assert_eq!(comparison.answer.first(), None, "the proof is false");
     if question.is_open {
         let seen = comparison.seen.lock().unwrap().clone();

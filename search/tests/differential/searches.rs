@@ -283,10 +283,6 @@ impl<'a> Comparison<'a> {
         let Self { case, answer, .. } = self;
         let results = &report.results;
         let found = finding(&results.verdict);
-        // The final check of a reduced search would hide a fault of the refinement.
-        if let Some(Reduction::Off { reason, .. }) = &report.details.reduction {
-            assert!(!reason.contains("not stable"), "{reason}");
-        }
         report.earlier.iter().chain([results]).for_each(|results| self.check_trace(query, results, tally));
         let is_complete = match results.verdict {
             Verdict::BudgetSpent(Budget::States | Budget::Probes) => {

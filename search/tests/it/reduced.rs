@@ -15,6 +15,7 @@ use crate::on_disk::run_on_disk;
 use crate::together::run_together;
 
 fn reduce(starts: &[State], settings: &Settings) -> Searched {
+    search::certify_proofs();
     BreadthFirst::new(settings).reduce(true).run(starts)
 }
 
