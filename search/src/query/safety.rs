@@ -231,6 +231,12 @@ impl Run<'_> {
         for (action, has_happened) in budgets::happened(&remarks.actions) {
             ledger.note_action(action, has_happened);
         }
+        for name in &remarks.unconfirmed {
+            let reason = format!(
+                "`{name}` is proved, but it applied only on weaker links before the search on the real ones ended; to see whether it applies there, use a smaller system"
+            );
+            ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
+        }
         let scope = Status::of(results, query.strategy.samples());
         let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
         let is_reduced_fully =

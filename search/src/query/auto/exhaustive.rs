@@ -4,6 +4,7 @@ use super::attempt::{Applies, Attempt, Cost, is_final};
 use super::progress::Progress;
 use crate::query::allocation::{FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
+use crate::query::omission::Omission;
 use crate::query::report::Report;
 use crate::query::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
@@ -13,13 +14,15 @@ pub(super) struct Exhaustive {
     reduces_late: bool,
     /// Without a limit of the user's, it may go as far as the default search, so that choosing `auto` loses no proof.
     plain_states: Option<u64>,
+    /// Whether some property has applied to nothing so far. Otherwise a strict query needs no long search after a proof on weaker links.
+    has_idle_property: bool,
     has_ended: bool,
 }
 
 impl Exhaustive {
     pub(super) fn new(query: &Query, reduces_late: bool) -> Self {
         let plain_states = (reduces_late && query.is_unlimited()).then_some(DEFAULT_STATES);
-        Self { reduces_late, plain_states, has_ended: false }
+        Self { reduces_late, plain_states, has_idle_property: false, has_ended: false }
     }
 }
 
@@ -30,6 +33,9 @@ impl Attempt for Exhaustive {
 
     /// Leaves half of the budget to the other attempts, or a third if the walks reach nothing new.
     fn next_turn(&mut self, progress: &Progress, left: u64) -> Option<Turn> {
+        self.has_idle_property =
+            progress.ledger.omissions().iter().any(|it| matches!(it, Omission::Vacuous(_)));
+
         let is_growing = progress.totals.is_growing(OWN);
         let for_others = if is_growing { left / 2 } else { left.saturating_sub(FIRST_STEPS) / 3 };
         Some(Turn { system: OWN, strategy: Strategy::Bfs, states: left - for_others, round: 0 })
@@ -38,6 +44,7 @@ impl Attempt for Exhaustive {
     fn adapt(&self, _: Turn, query: &mut Query) {
         query.reduce = true;
         query.weakens = true;
+        query.strict &= self.has_idle_property;
         query.plain_states = self.plain_states;
         query.reduces_late = self.reduces_late;
     }

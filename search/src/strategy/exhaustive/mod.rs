@@ -88,6 +88,8 @@ pub(crate) struct Remarks {
     pub(crate) would_weaken: bool,
     /// The links on which it was exhausted, if they are weaker than the system's.
     pub(crate) weakening: Option<Weakening>,
+    /// The invariants that applied on those links, but not in the unfinished search on the real ones.
+    pub(crate) unconfirmed: Vec<String>,
     /// Whether a search with lazy clients [would find nothing more](pauses).
     pub(crate) covers_lazy: bool,
     /// The copies of a message that had piled up when it reached a limit, in words.
@@ -328,6 +330,7 @@ impl Exhaustive<'_> {
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
             weakening: None,
+            unconfirmed: Vec::new(),
             covers_lazy,
             pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).text(&space)).flatten(),
             has_trusted_prunes: bfs.has_trusted_prunes,

@@ -63,7 +63,8 @@ impl Proof {
             match *sighting {
                 Sighting::InvariantApplies(number) => {
                     let name = settings.invariants[number].name().to_owned();
-                    searched.results.coverage.vacuous_invariants.push(name);
+                    searched.results.coverage.vacuous_invariants.push(name.clone());
+                    searched.remarks.unconfirmed.push(name);
                 }
                 Sighting::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
                 _ => {}

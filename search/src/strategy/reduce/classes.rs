@@ -3,7 +3,7 @@
 //! Two messages are in one class at a local state if they have the same effect there, and are in one class at every local state
 //! to which the search has stepped from there. The dead ones are in the class of a message that never does anything.
 //!
-//! Where the search must not [speculate](super::speculation), a message may be *untried* at a later local state. It is then neither dead nor
+//! Without [speculation](super::speculation), a message may be *untried* at a later local state. It is then neither dead nor
 //! like any other, so a state that holds it is dropped only for one that holds it too. If it can really arrive at that local state, some
 //! kept state therefore takes it there, its handler runs, and its class may merge with another.
 //!

@@ -253,5 +253,5 @@ fn an_endless_system_keeps_its_proof_without_the_credit_for_weaker_links() {
     let report = check.clone().run();
     assert_eq!(report.conclusion(), Passed, "{report}");
     assert!(report.left_out().iter().any(|it| matches!(it, Omission::NeverHappened(_))), "{report}");
-    concludes(Vacuous, check.strict());
+    assert!(concludes(Vacuous, check.strict()).contains("is proved, but it applied only on weaker links"));
 }
