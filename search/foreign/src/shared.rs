@@ -17,6 +17,10 @@ use crate::rehearsal::Rehearsals;
 const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a lazy one with a HashMap or a random number (initialize it in the builder of a Protocol), a shared Regex (build it in start), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
 const CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), StreamMap, or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
 
+/// Under view identity, the two runs may have had different objects with the same view.
+const VIEW_CAUSES: &str =
+    "the view is too coarse, or the node is not deterministic; a check with `Identity::History` tells which";
+
 const COUNTER: &str = "a node reads the processor's time-stamp counter, which does not follow its clock, so the search misses timeouts that depend on it. \
                        The crate `quanta` does that, for example in `governor`; switch that feature off, or give the library a clock that is based on `std::time`";
 
@@ -87,7 +91,11 @@ impl<F: Foreign> Shared<F> {
     }
 
     pub(crate) fn causes_of_difference(&self) -> &'static str {
-        if self.is_isolated { ISOLATED_CAUSES } else { CAUSES }
+        match self.ledger {
+            Some(_) => VIEW_CAUSES,
+            None if self.is_isolated => ISOLATED_CAUSES,
+            None => CAUSES,
+        }
     }
 
     pub(crate) fn warnings(&self) -> Vec<&'static str> {

@@ -1,6 +1,6 @@
 //! A search as the body of a test.
 
-use std::cell::OnceCell;
+use std::cell::RefCell;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -406,7 +406,7 @@ impl Check {
             build,
             links: system.links(),
             drift: system.drift(),
-            first_notes: OnceCell::new(),
+            notes: RefCell::default(),
         });
         let start: &dyn Start = match &foreign {
             Some(foreign) => foreign,
@@ -421,7 +421,7 @@ impl Check {
         answer.report.warnings.append(&mut self.warnings);
         answer.record_names(self.names);
         let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods, self.names);
-        for note in foreign.and_then(|foreign| foreign.first_notes.into_inner()).unwrap_or_default() {
+        for note in foreign.map(|foreign| foreign.notes.into_inner()).unwrap_or_default() {
             if answer.report.notes.contains(&note) && !summary.notes.contains(&note) {
                 summary.notes.push(note);
             }
@@ -441,8 +441,8 @@ struct Foreign<'a> {
     build: &'a Build,
     links: Links,
     drift: Option<Drift>,
-    /// The notes of the first search, which even the summary of a pass has.
-    first_notes: OnceCell<Vec<String>>,
+    /// The notes of all searches. Even the summary of a pass has those that its report has kept.
+    notes: RefCell<Vec<String>>,
 }
 
 impl Start for Foreign<'_> {
@@ -461,7 +461,7 @@ impl Start for Foreign<'_> {
         };
         let own_notes = Vec::from_iter(checked.to_string().lines().skip(1).map(str::to_owned));
         notes.extend_from_slice(&own_notes);
-        self.first_notes.get_or_init(|| own_notes);
+        self.notes.borrow_mut().extend(own_notes);
         checked.results
     }
 }

@@ -130,7 +130,7 @@ fn account_for_deaths(
         ) => return code,
         _ => format!(
             "{what} in an earlier attempt, so no bound is accepted. If that has no trace above, this attempt has ended too early, \
-             only the reduction has tried that input, or the code is not deterministic"
+             only the reduction or weaker links (see `--no-weaker-links`) have tried that input, or the code is not deterministic"
         ),
     };
     let _nobody_reads = writeln!(console.err, "note: {note}");

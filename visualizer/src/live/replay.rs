@@ -235,6 +235,9 @@ fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
         && (then.name == now.name || !matches!(now.kind.as_str(), "violated" | "goal-found"));
     Some(if same {
         format!("it shows what was recorded: {}", text(now))
+    } else if then.kind == "stuck" && now.kind == "goal-found" {
+        // A goal may hold in a deadlock, if the model has end states of its own.
+        "recorded: stuck; only a search can say whether it still is so".to_owned()
     } else if then.is_absence() && now.kind == EXPLORED {
         format!("recorded: {}; only the test can say whether it still is so", text(then))
     } else {

@@ -236,7 +236,7 @@ impl<'a> Scope<'a> {
         }
         unchecked.extend(Omission::phrases(others));
         if self.job.setup.requirements.end.is_some() && self.job.query.settings.stuck.is_none() {
-            unchecked.push("deadlock".to_owned());
+            unchecked.push("deadlock, although the model has `ends_when`".to_owned());
         }
         if let Some(drift) = self.job.setup.scenario.system.drift() {
             unchecked.push(format!("clock drift beyond {drift}"));
