@@ -8,11 +8,13 @@ use std::time::Duration;
 use crossbeam::channel::{self, Receiver, RecvTimeoutError, Sender};
 use supervisor::Stopwatch;
 
-use super::sightings::{self, Proof};
+use super::Searched;
+use super::sightings::{self, Sighting, Sightings};
 use super::weaker::{Ladder, Weakening};
 use crate::model::audit;
 use crate::model::pool::STACK_BYTES;
 use crate::results::Verdict;
+use crate::settings::Settings;
 use crate::storage::failure::IN_MEMORY;
 use crate::strategy::engine::{Ending, Engine, memory};
 use crate::strategy::reduce::{Reduced, Stop};
@@ -26,6 +28,31 @@ pub(super) enum Round {
     Crowded,
     /// It has a finding, has reached a limit, or hangs.
     Failed,
+}
+
+/// A proof on weaker links.
+pub(super) struct Proof {
+    pub(super) searched: Searched,
+    pub(super) sightings: Sightings,
+}
+
+impl Proof {
+    /// Returns its report, without the credit for anything that the real links have not shown. Its reservations stay.
+    pub(super) fn restricted_to(self, real: &Sightings, settings: &Settings) -> Searched {
+        let Self { mut searched, sightings } = self;
+        for sighting in sightings.difference(real) {
+            match *sighting {
+                Sighting::InvariantApplies(number) => {
+                    let name = settings.invariants[number].name().to_owned();
+                    searched.results.coverage.vacuous_invariants.push(name.clone());
+                    searched.remarks.unconfirmed.push(name);
+                }
+                Sighting::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
+                _ => {}
+            }
+        }
+        searched
+    }
 }
 
 /// The size of a search after a round.

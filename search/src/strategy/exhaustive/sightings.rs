@@ -5,10 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use super::Searched;
 use crate::model::state::State;
 use crate::results::Coverage;
-use crate::settings::Settings;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::tally::Tally;
 use crate::strategy::engine::{Engine, reported};
@@ -47,29 +45,4 @@ pub(super) fn of(engine: &Engine<'_>, start: &State) -> Sightings {
     all.extend(coverage.unknown_receivers.into_iter().map(Sighting::UnknownReceiver));
     all.extend(coverage.ignored_fields.into_iter().map(Sighting::IgnoredField));
     all
-}
-
-/// A proof on weaker links.
-pub(super) struct Proof {
-    pub(super) searched: Searched,
-    pub(super) sightings: Sightings,
-}
-
-impl Proof {
-    /// Returns its report, without the credit for anything that the real links have not shown. Its reservations stay.
-    pub(super) fn restricted_to(self, real: &Sightings, settings: &Settings) -> Searched {
-        let Self { mut searched, sightings } = self;
-        for sighting in sightings.difference(real) {
-            match *sighting {
-                Sighting::InvariantApplies(number) => {
-                    let name = settings.invariants[number].name().to_owned();
-                    searched.results.coverage.vacuous_invariants.push(name.clone());
-                    searched.remarks.unconfirmed.push(name);
-                }
-                Sighting::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
-                _ => {}
-            }
-        }
-        searched
-    }
 }

@@ -9,8 +9,8 @@ use std::time::Instant;
 use framework::testing::Links;
 
 use super::Searched;
-use super::rung::{Round, Rung};
-use super::sightings::{self, Proof, Sighting, Sightings};
+use super::rung::{Proof, Round, Rung};
+use super::sightings::{self, Sighting, Sightings};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::strategy::engine::{Engine, overtime};
