@@ -90,6 +90,7 @@ mod nemesis;
 mod network;
 mod node;
 mod operations;
+mod patience;
 mod real_time;
 mod run;
 mod running;

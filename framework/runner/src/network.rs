@@ -158,6 +158,11 @@ impl Network {
             .hold_back(Scope::Network, UNRELIABLE_HOLD_BACK, UNRELIABLE_HOLD_BACK_TIME)
     }
 
+    /// Whether some messages may be lost by chance.
+    pub(crate) fn is_lossy(&self) -> bool {
+        self.deliver != Scoped::new(Rate::ALWAYS)
+    }
+
     /// Resets all rates: no message is lost by chance, duplicated or held back. Links do not change.
     pub fn reliable(&mut self) -> &mut Self {
         let Self { deliver, duplicate, hold_back, .. } = Self::default();

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use framework::testing::{Predicate, StepPredicate};
+use framework::testing::{Predicate, StepPredicate, View};
 
 use crate::network::Network;
+use crate::patience::Backlog;
 use crate::running::Observer;
 use crate::schedule::Schedule;
 
@@ -67,6 +68,8 @@ pub struct Settings {
     pub handler_time_max: Duration,
     /// A callback that gets the handlers as they run.
     pub observer: Option<Observer>,
+    /// See [`give_up_when_stalled`](Self::give_up_when_stalled).
+    pub(crate) backlog: Option<Backlog>,
 }
 
 impl Settings {
@@ -84,6 +87,7 @@ impl Settings {
             trace_events_max: 2_000_000,
             handler_time_max: Duration::from_secs(5),
             observer: None,
+            backlog: None,
         }
     }
 
@@ -124,6 +128,15 @@ impl Settings {
     #[must_use]
     pub fn network(mut self, change: impl FnOnce(&mut Network) -> &mut Network) -> Self {
         change(&mut self.network);
+        self
+    }
+
+    /// Lets a wait of a simulated run time out before its limit, when no client has got a response for 30 seconds, or for 120 times
+    /// the longest timer. A lossy network extends that, and so does `backlog`: the number of log entries that some server may still
+    /// have to catch up with. The run also fails if timers multiply before any client has sent a command.
+    #[must_use]
+    pub fn give_up_when_stalled(mut self, backlog: fn(&View<'_>) -> u64) -> Self {
+        self.backlog = Some(backlog);
         self
     }
 

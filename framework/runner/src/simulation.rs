@@ -3,9 +3,11 @@
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
-use framework::testing::guard::Panic;
+use framework::testing::guard::{self, Panic};
 
+use crate::chance::nanos;
 use crate::memo::Memo;
+use crate::patience::{self, Backlog, Stall};
 use crate::world::{Parcel, World};
 
 /// The reason why time stopped.
@@ -26,6 +28,8 @@ pub(crate) enum Ended {
 #[derive(Debug)]
 pub(crate) struct Simulation {
     pub(crate) world: World,
+    /// Set if waits give up when the run stalls.
+    pub(crate) backlog: Option<Backlog>,
     queue: BinaryHeap<Reverse<Entry>>,
     /// The number of entries so far. Entries for the same time happen in the order in which they were planned.
     planned: u64,
@@ -69,8 +73,8 @@ impl Ord for Entry {
 }
 
 impl Simulation {
-    pub(crate) fn new(world: World) -> Self {
-        Self { world, queue: BinaryHeap::new(), planned: 0, wakes: Vec::new() }
+    pub(crate) fn new(world: World, backlog: Option<Backlog>) -> Self {
+        Self { world, backlog, queue: BinaryHeap::new(), planned: 0, wakes: Vec::new() }
     }
 
     fn plan(&mut self, at: u64, task: Task) -> u64 {
@@ -116,8 +120,37 @@ impl Simulation {
         }
     }
 
-    /// Lets time pass until `until`, or until the goal holds.
+    /// Lets time pass until `until`, or until the goal holds or is given up.
     pub(crate) fn advance(&mut self, until: u64, mut goal: Option<&mut Memo>) -> Result<Ended, Panic> {
+        let Some(backlog) = self.backlog else { return self.advance_to(until, goal) };
+        let mut stall: Option<Stall> = None;
+        loop {
+            let pause = until.min(self.world.now.saturating_add(nanos(patience::LOOK)));
+            let ended = self.advance_to(pause, goal.as_deref_mut())?;
+            match ended {
+                Ended::TimeUp { idle: false } if pause < until => {}
+                Ended::TimeUp { idle: true } => return self.advance_to(until, goal),
+                _ => return Ok(ended),
+            }
+
+            if let Err(kind) = patience::check_timers(&self.world) {
+                self.world.fail(kind);
+                return Ok(Ended::Failed);
+            }
+
+            if let Some(stall) = stall.as_mut().filter(|stall| stall.continues(&self.world)) {
+                if stall.is_final(&self.world) {
+                    return Ok(ended);
+                }
+            } else if goal.is_some() {
+                // The backlog may call a method that is not written yet. The wait then keeps its limit.
+                stall = guard::catch(|| Stall::begin(&self.world, backlog)).ok();
+            }
+        }
+    }
+
+    /// Lets time pass until `until`, or until the goal holds.
+    fn advance_to(&mut self, until: u64, mut goal: Option<&mut Memo>) -> Result<Ended, Panic> {
         loop {
             if self.world.failure.is_some() {
                 return Ok(Ended::Failed);

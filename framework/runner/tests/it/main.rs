@@ -16,5 +16,6 @@ mod labs;
 mod leases;
 mod model;
 mod modes;
+mod patience;
 mod repeats;
 mod timing;
