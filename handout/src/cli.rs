@@ -16,6 +16,7 @@ use crate::grade::{self, Shard};
 use crate::gradescope;
 use crate::mutants::Mutants;
 use crate::new_lab;
+use crate::patched::Filter;
 use crate::sandbox::jail;
 use crate::update;
 
@@ -375,9 +376,11 @@ pub(crate) fn main() -> ExitCode {
         }),
         Command::Bugs(command) => bugs::run(&bugs::Options {
             source: source(command.source.as_ref()),
-            part: command.part,
-            lab: command.lab,
-            names: command.names,
+            filter: Filter {
+                suite: command.part.as_deref().map(suite_name),
+                lab: command.lab,
+                names: command.names,
+            },
             sample: command.sample,
             seed: command.seed,
             jobs: command.jobs,

@@ -14,6 +14,7 @@
 //! | files for students besides the sources | `template/` |
 //! | the tests that pass without any work | `passes-on-skeleton.txt` |
 //! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/` |
+//! | reading, choosing and applying such patches | `src/patched/` |
 //! | mutation testing | `src/mutants/`; the arguments for survivors are in `mutants/<lab>.toml` |
 //! | the template of a new lab | `new-lab/` |
 //! | grading | `src/grade/`, with a folder for each stage |
@@ -42,6 +43,7 @@ mod mutants;
 mod new_lab;
 mod pages;
 mod parallel;
+mod patched;
 mod place;
 mod plan;
 mod reference;

@@ -10,9 +10,9 @@ use clap::ValueEnum;
 use format::{Judgement, Selection, Technique, hash};
 
 use crate::bugs::Bug;
-use crate::bugs::runs::{Work, work};
 use crate::console::say;
 use crate::parallel::in_jobs;
+use crate::patched::Work;
 use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::results::Record;
@@ -63,7 +63,7 @@ enum Half {
 impl Half {
     /// Bugs that only a guided test kills are never held out: the search was built to find them.
     fn of(bug: &Bug) -> Self {
-        let is_required = bug.kills.iter().all(|kill| Technique::of(&kill.test) == Technique::Guided);
+        let is_required = bug.expected.iter().all(|kill| Technique::of(&kill.test) == Technique::Guided);
         if hash(bug.name.as_bytes()).as_str() >= "8" && !is_required { Self::HeldOut } else { Self::Tuning }
     }
 }
@@ -111,7 +111,7 @@ pub(super) fn run(root: &Path, bugs: &[Bug], effort: &Effort, jobs: usize) -> Re
         if unguided().contains(&*bug.part) {
             return Ok(None);
         }
-        let row = measure(&Place::of_job(root, job)?, &work(bug, &suites, &reference)?, effort);
+        let row = measure(&Place::of_job(root, job)?, &bug.work(&suites, &reference)?, effort);
         let Some(row) = row.with_context(|| bug.name.clone())? else {
             unguided().insert(&*bug.part);
             return Ok(None);

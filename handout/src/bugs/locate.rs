@@ -149,7 +149,7 @@ fn in_reading_order(
 ) -> Result<Vec<(Record, PathBuf)>> {
     let program = build(&place.cargo(), "--test", &suite.name).with_context(|| bug.name.clone())?;
     fs::create_dir_all(out)?;
-    let only: Vec<String> = bug.kills.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
+    let only: Vec<String> = bug.expected.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
     let records = suite::run_program(place, suite, &program, &only, out, &[("TESTKIT_LINES", "off")])?;
     let failures = records
         .into_iter()

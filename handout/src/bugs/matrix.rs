@@ -254,7 +254,8 @@ fn short(test: &str) -> &str {
 #[cfg(test)]
 mod tests_of_the_matrix {
     use super::*;
-    use crate::bugs::{Expected, Patch};
+    use crate::bugs::Expected;
+    use crate::patched::Patch;
     use crate::results;
     use crate::suite::Outcome;
 
@@ -266,7 +267,7 @@ mod tests_of_the_matrix {
             lab: "x".to_owned(),
             about: String::new(),
             part: "part2".to_owned(),
-            kills: failing.iter().map(expected).collect(),
+            expected: failing.iter().map(expected).collect(),
             patch: Patch::parse("--- a/x\n+++ b/x\n@@ -1 +1 @@\n-a\n+b\n", 1).unwrap(),
         };
         let line = |test: &str| {
@@ -289,7 +290,7 @@ mod tests_of_the_matrix {
     #[test]
     fn the_matrix_shows_findings_and_spare_tests() {
         let mut survivor = kill("survives", &[]);
-        survivor.bug.kills = kill("", &["t01_a"]).bug.kills;
+        survivor.bug.expected = kill("", &["t01_a"]).bug.expected;
         let kills = [kill("one", &["t01_a"]), kill("both", &["t01_a", "t02_b"]), survivor];
         let existing: Vec<Bug> = kills.iter().map(|kill| kill.bug.clone()).collect();
         let matrix = Matrix::new("part2", &kills.iter().collect::<Vec<_>>(), &origin(), true);

@@ -3,7 +3,6 @@
 mod hunt;
 mod locate;
 mod matrix;
-mod patch;
 mod runs;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,31 +14,16 @@ use portable::titles;
 
 use crate::console::{count, say};
 use crate::generate;
+use crate::patched::{Expectation, Filter, Header, Patched, sample};
 use crate::results::Record;
 use crate::suite::Outcome;
-use crate::tree::Tree;
 
 pub(crate) use hunt::Effort;
 use matrix::{Matrix, Origin};
-pub(crate) use patch::Patch;
-pub(crate) use runs::{How, fit, run_all, sample};
+pub(crate) use runs::{How, run_all};
 
-/// One seeded bug.
-#[derive(Clone, Debug)]
-pub(crate) struct Bug {
-    /// The file's name without its ending.
-    pub(crate) name: String,
-    /// The folder below `handout/bugs`.
-    pub(crate) lab: String,
-    /// The mistake, in one line.
-    pub(crate) about: String,
-    /// The suite that finds it.
-    pub(crate) part: String,
-    /// The tests that must fail, and how.
-    pub(crate) kills: Vec<Expected>,
-    /// The change of the reference.
-    pub(crate) patch: Patch,
-}
+/// One seeded bug, with the tests that must fail.
+pub(crate) type Bug = Patched<Vec<Expected>>;
 
 /// A test that must fail, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,74 +41,32 @@ pub(crate) struct Kill {
     pub(crate) seconds: f64,
 }
 
-/// Reads all seeded bugs of a repository, sorted by lab and name.
-///
-/// # Errors
-///
-/// Files that are not seeded bugs, all of them by name.
-pub(crate) fn read(source: &Tree) -> Result<Vec<Bug>> {
-    let mut bugs = Vec::new();
-    let mut errors = Vec::new();
-    for path in source.0.keys() {
-        let Some((lab, file)) = path.strip_prefix("handout/bugs/").and_then(|rest| rest.split_once('/'))
-        else {
-            continue;
-        };
-        let Some(name) = file.strip_suffix(".patch") else { continue };
-        match source.text(path).and_then(|text| parse(lab, name, text)) {
-            Ok(bug) => bugs.push(bug),
-            Err(error) => errors.push(format!("{path}: {error:#}")),
-        }
-    }
-    if errors.is_empty() { Ok(bugs) } else { bail!("{}", errors.join("\n")) }
-}
+impl Expectation for Vec<Expected> {
+    const NOUN: &str = "seeded bug";
+    const FOLDER: &str = "handout/bugs";
+    const KEYS: &[&str] = &["bug", "part", "kill"];
+    const QUESTION: &str = "what is wrong?";
 
-fn parse(lab: &str, name: &str, text: &str) -> Result<Bug> {
-    let mut about = None;
-    let mut part = None;
-    let mut kills = Vec::new();
-    let header = text.lines().take_while(|line| line.starts_with("# ") || line.is_empty()).count();
-    for (line, number) in text.lines().zip(1..).take(header) {
-        let Some((key, value)) = line.strip_prefix("# ").and_then(|line| line.split_once(": ")) else {
-            if line.is_empty() {
-                continue;
-            }
-            bail!("line {number}: `{line}`: the header has lines `# bug: …`, `# part: …` and `# kill: …`");
-        };
-        let value = value.trim().to_owned();
-        let old = match key {
-            "bug" => about.replace(value),
-            "part" => part.replace(value),
-            "kill" => {
-                let pieces: Vec<String> = value.split(" | ").map(|piece| piece.trim().to_owned()).collect();
-                let (test, cause, detector) = match pieces.as_slice() {
-                    [test, cause] => (test, cause, None),
-                    [test, cause, detector] => (test, cause, Some(detector.clone())),
-                    _ => bail!(
-                        "line {number}: write `# kill: test | cause` or `# kill: test | cause | detector`"
-                    ),
-                };
-                kills.push(Expected { test: test.clone(), cause: cause.clone(), detector });
-                None
-            }
-            _ => bail!("line {number}: `{key}` is not one of `bug`, `part`, `kill`"),
-        };
-        if old.is_some() {
-            bail!("line {number}: a second `{key}`");
+    fn parse(header: &Header<'_>) -> Result<Self> {
+        let mut kills = Vec::new();
+        for field in header.all("kill") {
+            let pieces = Vec::from_iter(field.value.split(" | ").map(str::trim));
+            let (test, cause, detector) = match pieces[..] {
+                [test, cause] => (test, cause, None),
+                [test, cause, detector] => (test, cause, Some(detector.to_owned())),
+                _ => bail!(
+                    "line {}: write `# kill: test | cause` or `# kill: test | cause | detector`",
+                    field.line
+                ),
+            };
+            kills.push(Expected { test: test.to_owned(), cause: cause.to_owned(), detector });
         }
+
+        if kills.is_empty() {
+            bail!("no `# kill: test | cause`: which test must find it?");
+        }
+        Ok(kills)
     }
-    if kills.is_empty() {
-        bail!("no `# kill: test | cause`: which test must find it?");
-    }
-    let rest: String = text.split_inclusive('\n').skip(header).collect();
-    Ok(Bug {
-        name: name.to_owned(),
-        lab: lab.to_owned(),
-        about: about.context("no `# bug: …`: what is wrong?")?,
-        part: part.context("no `# part: …`: which suite finds it?")?,
-        kills,
-        patch: Patch::parse(&rest, header + 1)?,
-    })
 }
 
 impl Kill {
@@ -142,7 +84,7 @@ impl Kill {
             return Some(format!("{}: does not compile:\n{why}", self.bug.name));
         }
         let problems: Vec<String> =
-            self.bug.kills.iter().filter_map(|expected| self.misses(expected)).collect();
+            self.bug.expected.iter().filter_map(|expected| self.misses(expected)).collect();
         if problems.is_empty() { None } else { Some(format!("{}: {}", self.bug.name, problems.join("; "))) }
     }
 
@@ -175,9 +117,7 @@ impl Kill {
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) source: std::path::PathBuf,
-    pub(crate) part: Option<String>,
-    pub(crate) lab: Option<String>,
-    pub(crate) names: Vec<String>,
+    pub(crate) filter: Filter,
     /// The size of a sample of them, which the seed chooses.
     pub(crate) sample: Option<usize>,
     pub(crate) seed: String,
@@ -195,26 +135,8 @@ pub(crate) struct Options {
 /// Runs the selected bugs; prints and saves the kill matrix. True if each is killed as it says.
 pub(crate) fn run(options: &Options) -> Result<bool> {
     let root = options.source.canonicalize().with_context(|| format!("no `{}`", options.source.display()))?;
-    let all = read(&generate::read_source(&root)?)?;
-    let part = options.part.as_ref().map(|part| match part.parse::<u32>() {
-        Ok(number) => format!("part{number}"),
-        Err(_) => part.clone(),
-    });
-    let unknown = options.names.iter().find(|name| all.iter().all(|bug| bug.name != **name));
-    if let Some(name) = unknown {
-        bail!("no seeded bug is called `{name}`; the files in handout/bugs that git knows have the names");
-    }
-    let mut bugs = all.clone();
-    bugs.retain(|bug| {
-        part.as_ref().is_none_or(|part| bug.part == *part)
-            && options.lab.as_ref().is_none_or(|lab| bug.lab == *lab)
-            && (options.names.is_empty() || options.names.contains(&bug.name))
-    });
-    if bugs.is_empty() {
-        let known: BTreeSet<String> = all.iter().map(|bug| format!("{} of {}", bug.part, bug.lab)).collect();
-        let known: Vec<String> = known.into_iter().collect();
-        bail!("no seeded bug matches; there are some for these suites: {}", known.join(", "));
-    }
+    let all = Bug::read_all(&generate::read_source(&root)?)?;
+    let mut bugs = options.filter.select(&all)?;
     if let (Some(count), Some(folder)) = (options.oldest, &options.out) {
         bugs = oldest(bugs, count, folder)?;
     }
@@ -284,11 +206,11 @@ mod tests {
 
     #[test]
     fn a_header_says_which_test_must_find_the_bug() {
-        let bug = parse("raft", "votes-twice", &format!("# bug: it votes twice: in one term\n# part: part2\n# kill: t07_search | violated | election-safety\n# kill: t08_run | timed-out\n{DIFF}")).unwrap();
+        let bug = Bug::parse("raft", "votes-twice", &format!("# bug: it votes twice: in one term\n# part: part2\n# kill: t07_search | violated | election-safety\n# kill: t08_run | timed-out\n{DIFF}")).unwrap();
         assert_eq!((bug.about.as_str(), bug.part.as_str()), ("it votes twice: in one term", "part2"));
-        assert_eq!(bug.kills[0].detector.as_deref(), Some("election-safety"));
+        assert_eq!(bug.expected[0].detector.as_deref(), Some("election-safety"));
         assert_eq!(
-            bug.kills[1],
+            bug.expected[1],
             Expected { test: "t08_run".to_owned(), cause: "timed-out".to_owned(), detector: None }
         );
         assert_eq!(bug.patch.paths().collect::<Vec<_>>(), ["labs/x"]);
@@ -298,7 +220,7 @@ mod tests {
     fn a_sample_depends_on_the_seed_alone() {
         let bugs: Vec<Bug> = (0..20)
             .map(|number| {
-                parse(
+                Bug::parse(
                     "a",
                     &format!("bug-{number:02}"),
                     &format!("# bug: x\n# part: x\n# kill: a | b\n{DIFF}"),
@@ -320,12 +242,12 @@ mod tests {
     #[test]
     fn errors_say_what_the_header_lacks() {
         let refusal =
-            |header: &str| format!("{:#}", parse("a", "b", &format!("{header}{DIFF}")).unwrap_err());
+            |header: &str| format!("{:#}", Bug::parse("a", "b", &format!("{header}{DIFF}")).unwrap_err());
         insta::assert_snapshot!(refusal("# part: x\n# kill: a | violated\n"), @"no `# bug: …`: what is wrong?");
-        insta::assert_snapshot!(refusal("# bug: x\n# kill: a | violated\n"), @"no `# part: …`: which suite finds it?");
+        insta::assert_snapshot!(refusal("# bug: x\n# kill: a | violated\n"), @"no `# part: …`: which suite tests it?");
         insta::assert_snapshot!(refusal("# bug: x\n# part: x\n"), @"no `# kill: test | cause`: which test must find it?");
         insta::assert_snapshot!(refusal("# bug: x\n# bug: y\n"), @"line 2: a second `bug`");
-        insta::assert_snapshot!(refusal("# kill: a\n"), @"line 1: write `# kill: test | cause` or `# kill: test | cause | detector`");
+        insta::assert_snapshot!(refusal("# bug: x\n# part: x\n# kill: a\n"), @"line 3: write `# kill: test | cause` or `# kill: test | cause | detector`");
         insta::assert_snapshot!(refusal("# kills: a\n"), @"line 1: `kills` is not one of `bug`, `part`, `kill`");
         insta::assert_snapshot!(refusal("# a note\n"), @"line 1: `# a note`: the header has lines `# bug: …`, `# part: …` and `# kill: …`");
     }

@@ -15,6 +15,7 @@ use crate::console::note;
 use crate::generate;
 use crate::manifest::{self, Suite};
 use crate::parallel::in_jobs;
+use crate::patched::Work;
 use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::results::Record;
@@ -43,13 +44,6 @@ struct Kept {
     tests: Vec<Record>,
 }
 
-/// One thing to run: a bug's suite on the reference with this one mistake.
-pub(super) struct Work<'a> {
-    bug: &'a Bug,
-    pub(super) suite: &'a Suite,
-    pub(super) tree: Tree,
-}
-
 /// Runs the suites of bugs, each on the reference with this one mistake. The results are in the order of the bugs.
 ///
 /// Nothing runs twice on the same bytes, so a run that was killed continues where it was.
@@ -61,19 +55,20 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
     let handout = generate::build(root, &Selection::default())?;
     let reference = solved(&handout)?;
     let suites = manifest::suites(&reference)?;
-    let all = bugs.iter().map(|bug| work(bug, &suites, &reference)).collect::<Result<Vec<_>>>()?;
+    let all = bugs.iter().map(|bug| Ok((bug, bug.work(&suites, &reference)?))).collect::<Result<Vec<_>>>()?;
     if how.reference {
-        let used: BTreeMap<&str, &Suite> = all.iter().map(|work| (&*work.suite.name, work.suite)).collect();
+        let used: BTreeMap<&str, &Suite> =
+            all.iter().map(|(_, work)| (&*work.suite.name, work.suite)).collect();
         for suite in used.values() {
             let kills =
-                bugs.iter().filter(|bug| how.named && bug.part == suite.name).flat_map(|bug| &bug.kills);
+                bugs.iter().filter(|bug| how.named && bug.part == suite.name).flat_map(|bug| &bug.expected);
             let only: BTreeSet<String> = kills.map(|expected| expected.test.clone()).collect();
             reference_passes(root, &reference, suite, &Vec::from_iter(only), how)?;
         }
     }
     let finished = AtomicUsize::new(0);
-    in_jobs(&all, how.jobs, |job, work| {
-        let kill = run_one(root, job, work, how).with_context(|| work.bug.name.clone())?;
+    in_jobs(&all, how.jobs, |job, (bug, work)| {
+        let kill = run_one(root, job, bug, work, how).with_context(|| bug.name.clone())?;
         if !how.quiet {
             let word = if kill.problem().is_none() { "killed" } else { "NOT KILLED" };
             let number = finished.fetch_add(1, Ordering::Relaxed) + 1;
@@ -83,34 +78,12 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
     })
 }
 
-/// Looks whether all bugs can be put into the reference.
-///
-/// # Errors
-///
-/// Those that cannot, with the reasons.
-pub(crate) fn fit(bugs: &[Bug], suites: &[Suite], reference: &Tree) -> Result<()> {
-    let problems: Vec<String> =
-        bugs.iter().filter_map(|bug| Some(format!("{:#}", work(bug, suites, reference).err()?))).collect();
-    if problems.is_empty() { Ok(()) } else { bail!("{}", problems.join("\n")) }
-}
-
-pub(super) fn work<'a>(bug: &'a Bug, suites: &'a [Suite], reference: &Tree) -> Result<Work<'a>> {
-    let suite = suites.iter().find(|suite| suite.name == bug.part);
-    let suite = suite.with_context(|| format!("{}: unknown suite `{}`", bug.name, bug.part))?;
-    let mut tree = reference.clone();
-    bug.patch.apply(&mut tree).with_context(|| bug.name.clone())?;
-    if let Some(path) = bug.patch.paths().find(|path| !path.starts_with("labs/")) {
-        bail!("{}: `{path}` is not a file of a lab", bug.name);
-    }
-    Ok(Work { bug, suite, tree })
-}
-
-fn run_one(root: &Path, job: usize, work: &Work<'_>, how: How) -> Result<Kill> {
-    let Work { bug, suite, tree } = work;
+fn run_one(root: &Path, job: usize, bug: &Bug, work: &Work<'_>, how: How) -> Result<Kill> {
+    let Work { suite, tree } = work;
     let only: Vec<String> =
-        bug.kills.iter().filter(|_| how.named).map(|expected| expected.test.clone()).collect();
+        bug.expected.iter().filter(|_| how.named).map(|expected| expected.test.clone()).collect();
     let (outcome, seconds) = run_suite(root, job, suite, tree, &only, how.fresh)?;
-    Ok(Kill { bug: (*bug).clone(), outcome, seconds })
+    Ok(Kill { bug: bug.clone(), outcome, seconds })
 }
 
 fn reference_passes(root: &Path, reference: &Tree, suite: &Suite, only: &[String], how: How) -> Result<()> {
@@ -166,13 +139,4 @@ fn earlier(place: &Place, suite: &Suite, tree: &Tree, only: &[String]) -> Option
 fn kept_in(place: &Place, suite: &Suite, tree: &Tree, only: &[String]) -> PathBuf {
     let key = hash(format!("{} {} {}", tree.hash(), suite.name, only.join(" ")).as_bytes());
     place.scratch.join("kept").join(format!("{}-{}.json", suite.name, &key[..32]))
-}
-
-/// Chooses some of the bugs, the same for the same seed: those whose names, hashed with it, come first.
-pub(crate) fn sample(mut bugs: Vec<Bug>, count: usize, seed: &str) -> Vec<Bug> {
-    let key = |bug: &Bug| hash(format!("{seed} {} {}", bug.lab, bug.name).as_bytes());
-    bugs.sort_by_cached_key(key);
-    bugs.truncate(count);
-    bugs.sort_by(|a, b| (&a.lab, &a.name).cmp(&(&b.lab, &b.name)));
-    bugs
 }

@@ -16,6 +16,7 @@ use crate::bugs;
 use crate::console::{count, say};
 use crate::generate::{self, NewHandout};
 use crate::manifest::{self, Suite};
+use crate::patched;
 use crate::place::{Place, is_built};
 use crate::reference;
 use crate::suite;
@@ -77,11 +78,11 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
 
     let all = manifest::suites(&handout.source)?;
     let is_given = |lab: &str| handout.tree.0.keys().any(|path| path.starts_with(&format!("labs/{lab}/")));
-    let mut seeded = bugs::read(&handout.source)?;
+    let mut seeded = bugs::Bug::read_all(&handout.source)?;
     seeded.retain(|bug| is_given(&bug.lab));
     if let Some(solved) = &solved {
         report.step("every seeded bug fits the reference", || {
-            bugs::fit(&seeded, &all, solved)?;
+            patched::fit(&seeded, &all, solved)?;
             Ok(count(seeded.len(), "bug"))
         });
     }
@@ -146,7 +147,7 @@ fn bugs(
     let wanted: BTreeSet<&str> = suites.iter().map(|suite| suite.name.as_str()).collect();
     bugs.retain(|bug| wanted.contains(bug.part.as_str()));
     if options.extent == Extent::Sample {
-        bugs = bugs::sample(bugs, 1, &handout.description.edition.hash);
+        bugs = patched::sample(bugs, 1, &handout.description.edition.hash);
     }
     if bugs.is_empty() {
         say("skip  seeded bugs: these suites have none");

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 
-use crate::bugs::{self, Bug};
+use crate::bugs::Bug;
 use crate::mutants::quantities::Quantities;
 use crate::mutants::rewrite::{self, Mutant, Scope};
 use crate::tree::Tree;
@@ -19,7 +19,7 @@ pub(super) struct Seeded {
 /// Returns the seeded bugs of a lab, with mutants of the comparisons of quantities in their new lines.
 pub(super) fn mutate(source: &Tree, reference: &Tree, lab: &str) -> Result<Vec<Seeded>> {
     let quantities = Quantities::read(source, lab)?;
-    let of_lab = bugs::read(source)?.into_iter().filter(|bug| bug.lab == lab);
+    let of_lab = Bug::read_all(source)?.into_iter().filter(|bug| bug.lab == lab);
     of_lab.map(|bug| mutate_bug(bug, reference, &quantities)).collect()
 }
 

@@ -196,7 +196,7 @@ impl<'a> Trials<'a> {
     /// Runs the tests on the mutant of a seeded bug, until one fails. Those that kill the bug itself come first.
     pub(super) fn fate_of_seeded(&self, mutant: &Mutant, bug: &Bug) -> Result<Fate> {
         let mut tests = Vec::from_iter(&self.tests);
-        tests.sort_by_key(|test| (bug.kills.iter().all(|kill| kill.test != test.name), !test.is_search()));
+        tests.sort_by_key(|test| (bug.expected.iter().all(|kill| kill.test != test.name), !test.is_search()));
         for test in tests {
             let known = self.journal().result(test, mutant);
             if let Some(failure) = known.map_or_else(|| self.trial(test, mutant), Ok)? {

@@ -49,7 +49,7 @@ impl Patch {
                 }
                 let path = path_of(next, "b/").with_context(|| format!("line {number}"))?;
                 if old != path {
-                    bail!("line {number}: a seeded bug renames no file");
+                    bail!("line {number}: a patch renames no file");
                 }
                 files.push(FilePatch { path, hunks: Vec::new() });
             } else if line.starts_with("@@ ") {
@@ -208,7 +208,7 @@ mod tests {
     fn invalid_diffs_are_refused() {
         let refusal = |text: &str| format!("{:#}", Patch::parse(text, 5).unwrap_err());
         insta::assert_snapshot!(refusal(""), @"it has no diff");
-        insta::assert_snapshot!(refusal("--- a/x\n+++ b/y\n"), @"line 6: a seeded bug renames no file");
+        insta::assert_snapshot!(refusal("--- a/x\n+++ b/y\n"), @"line 6: a patch renames no file");
         insta::assert_snapshot!(refusal("--- a/../x\n+++ b/../x\n"), @"line 5: `--- a/../x`: not a path inside the repository");
         insta::assert_snapshot!(refusal("--- a/x\n+++ b/x\n@@ -1,2 +1,2 @@\n a\n"), @"the diff ends inside a hunk");
         insta::assert_snapshot!(refusal("# kill: a\n"), @"line 5: `# kill: a` is not a line of a diff");
