@@ -18,6 +18,7 @@ use crate::mutants::Mutants;
 use crate::new_lab;
 use crate::patched::Filter;
 use crate::sandbox::jail;
+use crate::steps;
 use crate::update;
 
 /// Generates, validates and updates handouts, and grades submissions.
@@ -33,6 +34,7 @@ enum Command {
     Generate(Generate),
     Check(Check),
     Bugs(Bugs),
+    Steps(Steps),
     Mutants(Mutants),
     Grade(Box<Grade>),
     Mark(Mark),
@@ -177,6 +179,35 @@ struct Bugs {
     out: Option<PathBuf>,
     /// Only these bugs
     #[arg(value_name = "BUG")]
+    names: Vec<String>,
+}
+
+/// Run the suites on unfinished solutions, and check what the first failure says
+///
+/// A step is a patch in `handout/steps/<lab>`: the reference as it stands after a step that the lab's page suggests. Its header
+/// names the test that fails first, and a piece of the error.
+#[derive(Debug, Args)]
+struct Steps {
+    /// The repository [default: the one this program was built in]
+    #[arg(long, value_name = "DIR")]
+    source: Option<PathBuf>,
+    /// Only the steps of this suite: `3` for `part3`, or its name
+    #[arg(long, value_name = "N")]
+    part: Option<String>,
+    /// Only the steps of this lab
+    #[arg(long)]
+    lab: Option<String>,
+    /// Only this number of them, chosen by the seed
+    #[arg(long, value_name = "N")]
+    sample: Option<usize>,
+    /// A text that chooses the sample, such as a commit
+    #[arg(long, value_name = "TEXT", default_value = "", requires = "sample")]
+    seed: String,
+    /// Also compare the CPU time of the first failure, and of the whole suite, with that of the reference (Linux only)
+    #[arg(long)]
+    measure: bool,
+    /// Only these steps
+    #[arg(value_name = "STEP")]
     names: Vec<String>,
 }
 
@@ -390,6 +421,17 @@ pub(crate) fn main() -> ExitCode {
             locate: command.locate,
             time_to_bug: command.time_to_bug.then_some(command.effort),
             out: command.out,
+        }),
+        Command::Steps(command) => steps::run(&steps::Options {
+            source: source(command.source.as_ref()),
+            filter: Filter {
+                suite: command.part.as_deref().map(suite_name),
+                lab: command.lab,
+                names: command.names,
+            },
+            sample: command.sample,
+            seed: command.seed,
+            measure: command.measure,
         }),
         Command::Mutants(command) => command.run(&source(command.source.as_ref())),
         Command::Grade(command) => command.run(),

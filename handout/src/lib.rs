@@ -14,6 +14,7 @@
 //! | files for students besides the sources | `template/` |
 //! | the tests that pass without any work | `passes-on-skeleton.txt` |
 //! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/` |
+//! | unfinished solutions | `steps/<lab>/<step>.patch`, read by `src/steps/` |
 //! | reading, choosing and applying such patches | `src/patched/` |
 //! | mutation testing | `src/mutants/`; the arguments for survivors are in `mutants/<lab>.toml` |
 //! | the template of a new lab | `new-lab/` |
@@ -49,6 +50,7 @@ mod plan;
 mod reference;
 mod results;
 mod sandbox;
+mod steps;
 mod suite;
 mod tree;
 mod update;

@@ -223,6 +223,7 @@ mod tests {
             "handout/src/plan.rs",
             "handout/format/src/lib.rs",
             "handout/bugs/raft/a.patch",
+            "handout/steps/raft/a.patch",
             "handout/template/README.md",
             "handout/template/.vscode/settings.json",
         ] {
@@ -272,6 +273,7 @@ mod tests {
         handout/src/plan.rs                     out: not part of a handout
         handout/format/src/lib.rs               → handout/format/src/lib.rs
         handout/bugs/raft/a.patch               out: not part of a handout
+        handout/steps/raft/a.patch              out: not part of a handout
         handout/template/README.md              → README.md
         handout/template/.vscode/settings.json  → .vscode/settings.json
         ");

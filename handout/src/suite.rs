@@ -62,13 +62,13 @@ pub(crate) fn run_program(
     place: &Place,
     suite: &Suite,
     program: &Path,
-    only: &[String],
+    arguments: &[String],
     out: &Path,
     env: &[(&str, &str)],
 ) -> Result<Vec<Record>> {
     let folder = place.work.join(&suite.folder);
     let output = Command::new(program)
-        .args(only)
+        .args(arguments)
         .current_dir(&folder)
         .stdin(Stdio::null())
         .env("CARGO_MANIFEST_DIR", &folder)

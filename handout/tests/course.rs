@@ -140,6 +140,40 @@ fn a_right_course_is_proved() {
     );
 }
 
+const STEP: &str = "handout/steps/echo/echo-1-answers.patch";
+
+#[test]
+fn a_step_must_fail_as_it_says() {
+    let course = Course::new();
+    course.replace(STEP, "\n", "\r\n");
+    course.replace(STEP, "# step", "\u{feff}# step");
+    let (code, text) = course.run(&["steps", "--sample", "2", "--seed", "a"]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("  t03_run_counts: violated every-message-counts\n"), "{text}");
+
+    course.replace(STEP, "violated", "panicked");
+    insta::assert_snapshot!(course.problems(&["steps"]), @r#"FAIL  echo-1-answers: the error should say "panicked every-message-counts""#);
+
+    course.replace(STEP, "t03_run_counts", "t02_run_echo");
+    insta::assert_snapshot!(course.problems(&["steps"]), @"FAIL  echo-1-answers: `t02_run_echo` should fail first");
+
+    course.replace(STEP, "add(1)", "add(2)");
+    let problems = course.problems(&["check", "--no-build"]);
+    assert!(problems.starts_with("FAIL  every step fits the reference"), "{problems}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn steps_are_measured_against_a_passing_reference() {
+    let course = Course::new();
+    let (code, text) = course.run(&["steps", "--measure"]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("\n| echo-1-answers | "), "{text}");
+
+    course.replace("labs/echo/src/tally.rs", "saturating_add(more)", "max(more)");
+    insta::assert_snapshot!(course.problems(&["steps", "--measure"]), @"error: cannot measure `echo` on the reference: 4 tests, failing: t03_run_counts");
+}
+
 #[test]
 fn a_leak_is_found_without_a_build() {
     let course = Course::new();

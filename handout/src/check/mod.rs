@@ -19,6 +19,7 @@ use crate::manifest::{self, Suite};
 use crate::patched;
 use crate::place::{Place, is_built};
 use crate::reference;
+use crate::steps::Step;
 use crate::suite;
 use crate::tree::Tree;
 
@@ -84,6 +85,12 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         report.step("every seeded bug fits the reference", || {
             patched::fit(&seeded, &all, solved)?;
             Ok(count(seeded.len(), "bug"))
+        });
+        report.step("every step fits the reference", || {
+            let mut steps = Step::read_all(&handout.source)?;
+            steps.retain(|step| is_given(&step.lab));
+            patched::fit(&steps, &all, solved)?;
+            Ok(count(steps.len(), "step"))
         });
     }
 
