@@ -408,6 +408,15 @@ impl Local {
         Ok(unsaved)
     }
 
+    /// Returns the timers that a handler sets, in the order of its statements, including those that it cancels again.
+    #[doc(hidden)]
+    pub fn timers_set(&self, address: Address, stimulus: Stimulus<'_>) -> Vec<Payload> {
+        let Transition::Handle(input) = stimulus.into() else { return Vec::new() };
+        let effects = self.clone().run(address, input).unwrap_or_default();
+        let timer = |effect| if let Output::SetTimer(pending) = effect { Some(pending.timer) } else { None };
+        effects.into_iter().map(Output::from).filter_map(timer).collect()
+    }
+
     /// Also returns the number of pending timers that are older than the handler.
     fn run_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<(Unsaved, usize), EncodeError> {
         self.cancelled.clear();

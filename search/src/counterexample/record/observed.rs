@@ -1,6 +1,8 @@
 //! Runs a handler once more for a trace, and observes its messages, its output, and the source locations of its effects.
 
-use framework::testing::{Call, Calls, Event, Local, NextCommand, Sent, Stimulus, collect_calls, guard};
+use framework::testing::{
+    Call, Calls, Event, Local, NextCommand, Payload, Sent, Stimulus, collect_calls, guard,
+};
 use tracefile::file::{Site, SiteKind, Sites, relative_path};
 
 use super::handler_log;
@@ -26,27 +28,26 @@ pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     }
     let panic = result.as_ref().err().and_then(|panic| panic_site(&panic.text));
     let sent = result.ok().and_then(Result::ok);
+    let mut timers = Vec::new();
     if sent.is_some() && calls.iter().any(|(call, _)| *call == Call::SetTimer) {
-        // A step orders the new timers by length, and their sites need the order of the statements.
-        local = before.clone();
-        let again = |stimulus: Stimulus<'_>| local.handle_unsaved(event.node(), stimulus);
-        let _same = handler_log::collect(prints, || guard::catch(|| event.with_stimulus(again)));
+        // The queue lacks a timer that was reset twice, and has the others in the order of their lengths.
+        let again = |stimulus: Stimulus<'_>| before.timers_set(event.node(), stimulus);
+        let (set, _) = handler_log::collect(prints, || guard::catch(|| event.with_stimulus(again)));
+        timers = set.unwrap_or_default();
     }
-    let mut sites = sites(&calls, sent.as_deref(), &local);
+    let mut sites = sites(&calls, sent.as_deref(), &timers);
     sites.extend(panic);
     // Absolute paths are those of the standard library and of dependencies, and may contain the user's name.
     let sites = sites.into_iter().filter_map(|site| Some(Site { file: relative_path(&site.file)?, ..site }));
     Observed { sent, log, sites: sites.collect() }
 }
 
-fn sites(calls: &Calls, sent: Option<&[Sent]>, after: &Local) -> Vec<Site> {
+fn sites(calls: &Calls, sent: Option<&[Sent]>, timers: &[Payload]) -> Vec<Site> {
     // Calls and effects correspond one to one, unless a handler makes contexts of its own.
     let sends = calls.iter().filter(|(call, _)| matches!(call, Call::Send(_))).count();
     let sent = sent.filter(|sent| sent.len() == sends);
     let mut messages = sent.into_iter().flatten().map(|(_, message)| message);
-    let timers = after.timers.timers().iter().map(|pending| &pending.timer);
-    let mut timers = timers.filter(|timer| sent.is_some() && timer.get::<NextCommand>().is_none());
-    // New timers are at the end of the queue, so both are matched from the back.
+    let mut timers = timers.iter().filter(|timer| timer.get::<NextCommand>().is_none());
     let site = |(call, at): &(Call, &std::panic::Location<'_>)| {
         let (kind, subject) = match call {
             Call::Send(_) => (SiteKind::Send, messages.next_back()),
