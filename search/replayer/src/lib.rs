@@ -10,15 +10,18 @@
 //! | `count.rs` | saves the effects and the coverage counters of each event |
 //! | `explain.rs` | adds the handlers to a recorded trace, and the first step that breaks an explaining rule |
 
+mod cause;
 mod count;
 mod debug;
 mod explain;
 mod ground;
 mod orders;
+mod path;
 mod perform;
 mod resolve;
 mod seek;
 
+pub use cause::{Breaches, Inquiry, symptom};
 pub use debug::{debug, debug_job};
 pub use explain::{explain, first_wrong_step, record_missed, way_to_wrong_step};
 pub use ground::{Ground, delivery_of};

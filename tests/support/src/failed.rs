@@ -3,9 +3,9 @@
 use std::error::Error;
 
 use format::Judgement;
+use replayer::Breaches;
 use search::StepError;
 use serde::{Deserialize, Serialize};
-use trace::file::WrongStep;
 
 /// The columns after which a sentence continues on the next line.
 pub(crate) const WIDTH: usize = 98;
@@ -42,8 +42,9 @@ pub(crate) struct Failure {
     pub(crate) steps: Option<usize>,
     /// The client whose unanswered command the saved steps of a run show.
     pub(crate) waiting: Option<String>,
-    /// The first wrong step of a run. Its rule may need events that come after the saved ones.
-    pub(crate) wrong: Option<WrongStep>,
+    /// The breaches of rules in a run. A rule may need events that come after the saved ones.
+    #[serde(skip)]
+    pub(crate) breaches: Option<Breaches>,
     /// A key that equal failures of different students share, without addresses and numbers.
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
@@ -66,7 +67,7 @@ impl Failure {
             trace: None,
             steps: None,
             waiting: None,
-            wrong: None,
+            breaches: None,
             cluster: None,
             replayed: false,
             is_postponed: false,

@@ -293,9 +293,10 @@ pub(crate) fn trace_file(
         let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
         file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }
-    replayer::explain(&mut file, results.trace.as_ref()?, &context.rules, context.supervision);
-    if let Some(wrong) = &failure.wrong {
-        file.set_wrong_step(Some(wrong));
+    let rules = if failure.breaches.is_some() { &[] } else { &context.rules[..] };
+    replayer::explain(&mut file, results.trace.as_ref()?, rules, context.supervision);
+    if let Some(breaches) = &failure.breaches {
+        breaches.record(&mut file);
     }
     file.set_test(context.test_origin());
     Some(file)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use framework::Address;
 use framework::testing::Envelope;
+use replayer::{Inquiry, symptom};
 use runner::{Departure, FailureKind};
 use search::{Settings, State, Trace, Verdict};
 use trace::file::{MessageId, TraceFile};
@@ -68,7 +69,14 @@ pub(crate) fn save_end(
     let Context { rules, supervision, .. } = &test.context;
     let is_violation = !matches!(verdict, Verdict::BudgetSpent(_));
     let unseen = &trace.events[..trace.events.len().saturating_sub(if is_violation { STEPS_MAX } else { 0 })];
-    match (replayer::first_wrong_step(trace.start.clone(), unseen, rules, supervision), wait) {
+    let inquiry = Inquiry {
+        rules,
+        symptom: Some(symptom(&failure.cause, failure.detector.as_deref().unwrap_or_default())),
+        stage_start: last_note(run).map_or(0, |note| note.after_events as usize),
+        supervision,
+    };
+    let breaches = inquiry.breaches(trace.start.clone(), unseen);
+    match (breaches.cause(), wait) {
         (Some(wrong), _) if is_violation => {
             steps = Some(trace.events.len() - wrong.event + STEPS_MIN)
                 .filter(|all| *all <= REACH_MAX)
@@ -76,7 +84,6 @@ pub(crate) fn save_end(
         }
         (Some(wrong), _) => {
             trace.events.truncate(STEPS_MAX.max(wrong.event + STEPS_MAX / 2));
-            failure.wrong = Some(wrong);
         }
         (None, Some((client, end))) => {
             trace.events.truncate(end);
@@ -85,6 +92,7 @@ pub(crate) fn save_end(
         (None, None) if !is_violation && trace.found_len > REPEATED_MAX => trace.events.truncate(STEPS_MAX),
         (None, None) => {}
     }
+    failure.breaches = (!is_violation && !rules.is_empty()).then_some(breaches);
     save_steps(failure, (&test.context, run), settings, (verdict, trace), steps)
 }
 

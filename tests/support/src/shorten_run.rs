@@ -3,8 +3,9 @@
 use std::thread;
 
 use framework::Address;
-use framework::testing::predicate::Rule;
+use framework::testing::predicate::{Bearing, Rule};
 use framework::testing::{Event, guard};
+use replayer::{Inquiry, symptom};
 use runner::{FailureKind, TimedEvent};
 use search::{Settings, State, Trace, Verdict};
 use supervisor::Stopwatch;
@@ -107,7 +108,17 @@ fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Optio
     if detector(kind).is_some_and(|detector| explained.contains(&cause_of_verdict(word(kind), &detector))) {
         return Some((rules, STEPS_MIN));
     }
-    rules.retain(|rule| explained.contains(&cause_of_rule(rule.name())));
+
+    let name = detector(kind).unwrap_or_default();
+    let inquiry = Inquiry {
+        rules: &context.rules,
+        symptom: Some(symptom(word(kind), &name)),
+        stage_start: 0,
+        supervision: context.supervision,
+    };
+    rules.retain(|rule| {
+        explained.contains(&cause_of_rule(rule.name())) && inquiry.bearing(rule) == Bearing::Likely
+    });
     let wrong = replayer::first_wrong_step(trace.start.clone(), &trace.events, &rules, context.supervision)?;
     Some((rules, STEPS_MAX.min(trace.events.len() - wrong.event + STEPS_MIN)))
 }

@@ -26,6 +26,7 @@ struct Node {
     /// Whether the explaining rules have judged the path that ends here, and its first wrong step.
     is_judged: bool,
     wrong: Option<WrongStep>,
+    other_breaches: Vec<WrongStep>,
 }
 
 /// A path from the start.
@@ -147,6 +148,7 @@ impl Tree {
                     disabled: Vec::new(),
                     is_judged: false,
                     wrong: None,
+                    other_breaches: Vec::new(),
                 });
                 self.nodes.len() - 1
             });
@@ -182,6 +184,7 @@ impl Tree {
             self.branch().path.last().filter(|_| file.is_judged() && file.verdict.kind != EXPLORED)
         {
             (self.nodes[last].is_judged, self.nodes[last].wrong) = (true, file.wrong_step());
+            self.nodes[last].other_breaches = file.other_breaches();
         }
     }
 
@@ -200,7 +203,10 @@ impl Tree {
     /// Gives the file of the current branch its first wrong step. What the rules say about one path does not hold for another.
     pub(crate) fn judge(&self, file: &mut TraceFile) {
         match self.branch().path.last().map(|last| &self.nodes[*last]) {
-            Some(last) if last.is_judged => file.set_wrong_step(last.wrong.as_ref()),
+            Some(last) if last.is_judged => {
+                file.set_wrong_step(last.wrong.as_ref());
+                file.set_other_breaches(&last.other_breaches);
+            }
             _ if file.is_judged() => file.forget_diagnosis(),
             _ => {}
         }

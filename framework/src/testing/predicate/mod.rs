@@ -21,7 +21,7 @@ use crate::testing::workload::Worker;
 
 pub use consistency::sequentially_consistent;
 pub use part::Part;
-pub use rule::{Breach, Execution, Rule};
+pub use rule::{Bearing, Breach, Execution, Rule, Symptom};
 pub use standard::{
     Quantifier, all_results_match, all_results_same, any_results_match, client_done, client_has_results,
     clients_done, contains_envelope_matching, contains_message_matching, none_decided, result_predicate,

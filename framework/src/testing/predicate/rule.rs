@@ -100,6 +100,31 @@ impl Breach {
     }
 }
 
+/// The failure at the end of a counterexample.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Symptom<'a> {
+    /// The invariant with this name is violated.
+    Violation(&'a str),
+    /// Something does not happen: a timeout, a missed goal or a livelock.
+    Stall,
+    /// A handler panics or hangs.
+    Fault,
+    /// Anything else, such as a failed check of a test.
+    Other,
+}
+
+/// How likely the breach of a rule is to be the cause of a [`Symptom`]. The earliest of the likeliest breaches is reported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Bearing {
+    /// It cannot lead there.
+    Unrelated,
+    /// It can lead there, but usually does not.
+    Possible,
+    /// It is a usual cause.
+    Likely,
+}
+
 type Check = dyn Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync;
 
 /// A rule of a protocol that each event must keep.
@@ -108,16 +133,23 @@ pub struct Rule {
     name: String,
     keywords: &'static str,
     is_of_verdict: bool,
+    bearing: Arc<dyn Fn(Symptom<'_>) -> Bearing + Send + Sync>,
     check: Arc<Check>,
 }
 
 impl Rule {
-    /// Creates a rule. `check` judges one event, and may assume that no earlier one broke a rule.
+    /// Creates a rule. `check` judges one event, and may assume that no earlier one broke this rule, or a [likely](Bearing::Likely) one.
     pub fn new(
         name: impl Into<String>,
         check: impl Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync + 'static,
     ) -> Self {
-        Self { name: name.into(), keywords: "", is_of_verdict: false, check: Arc::new(check) }
+        Self {
+            name: name.into(),
+            keywords: "",
+            is_of_verdict: false,
+            bearing: Arc::new(|_| Bearing::Likely),
+            check: Arc::new(check),
+        }
     }
 
     /// The rule that every step keeps a step invariant.
@@ -147,6 +179,18 @@ impl Rule {
     #[must_use]
     pub fn about(self, keywords: &'static str) -> Self {
         Self { keywords, ..self }
+    }
+
+    /// Says which failures a breach can lead to, so that code with several bugs is not blamed for the wrong one. By default, it is a
+    /// likely cause of all.
+    #[must_use]
+    pub fn leading_to(self, bearing: impl Fn(Symptom<'_>) -> Bearing + Send + Sync + 'static) -> Self {
+        Self { bearing: Arc::new(bearing), ..self }
+    }
+
+    /// How likely a breach is to be the cause of a failure.
+    pub fn bearing(&self, symptom: Symptom<'_>) -> Bearing {
+        (self.bearing)(symptom)
     }
 
     /// Its name.

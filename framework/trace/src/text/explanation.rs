@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::remarks::{consequence, crashed, crashed_earlier, stalled};
+use super::remarks::{consequence, crashed, crashed_earlier, other_breaches, stalled};
 use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
 use crate::file::{Site, SiteKind};
@@ -193,6 +193,7 @@ impl Explanation {
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(own.event.and_then(|event| crashed_earlier(whole, event)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
+        own.remarks.extend(other_breaches(model));
 
         if has_stalled {
             let first = standstill::sentences(whole);
@@ -439,6 +440,20 @@ mod tests {
         trace.set_wrong_step(Some(&WrongStep::new(2, "rule", &"it broke\x1b ".repeat(999))));
         let text = said(&trace, root);
         assert!(text.starts_with("error: it broke\u{fffd} ") && text.lines().count() < 25, "{text}");
+    }
+
+    #[test]
+    fn other_breaches_follow_the_cause_and_are_forgotten_with_it() {
+        let mut trace = sample::explained();
+        trace
+            .set_other_breaches(&[WrongStep::new(1, "rule", "it broke"), WrongStep::new(99, "rule", "late")]);
+        let text = said(&trace, Path::new(""));
+        assert!(
+            text.starts_with("error: server1 took") && text.ends_with("also, in event 1: it broke"),
+            "{text}"
+        );
+        trace.forget_diagnosis();
+        assert!(!said(&trace, Path::new("")).contains("it broke"));
     }
 
     #[test]

@@ -12,6 +12,8 @@ use crate::model::{Model, label};
 /// The largest number of fields that are named for one crash, and the width of each of their values.
 const FIELDS_MAX: usize = 6;
 const VALUE_WIDTH: usize = 24;
+/// The largest number of breaches that are shown beside the cause.
+const BREACHES_MAX: usize = 2;
 
 /// The failure that followed a wrong step, and the other event in which its bug may be.
 pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
@@ -36,6 +38,17 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
         format!("the bug may also be in event {sender}{role} or before it")
     });
     sender.into_iter().chain([result]).collect()
+}
+
+/// The breaches that are not the cause of the failure.
+pub(super) fn other_breaches(model: &Model) -> Vec<String> {
+    let breaches = model.file().other_breaches();
+    let sentence =
+        |breach: &WrongStep| format!("also, in event {}: {}", breach.event, one_line(&breach.reason));
+    let mut sentences: Vec<String> = breaches.iter().take(BREACHES_MAX).map(sentence).collect();
+    let more = breaches.len().saturating_sub(BREACHES_MAX);
+    sentences.extend((more > 0).then(|| format!("and {more} more")));
+    sentences
 }
 
 pub(super) fn stalled(model: &Model, stall: &Stall) -> String {

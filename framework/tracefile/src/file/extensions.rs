@@ -1,4 +1,4 @@
-//! The optional top-level fields `test`, `outside`, `links`, `wrong` and `code`. They live in [`TraceFile::unknown`], so older readers keep them,
+//! The optional top-level fields `test`, `outside`, `links`, `wrong`, `also` and `code`. They live in [`TraceFile::unknown`], so older readers keep them,
 //! and a malformed one counts as missing.
 
 use std::collections::BTreeMap;
@@ -16,6 +16,7 @@ const TEST: &str = "test";
 const OUTSIDE: &str = "outside";
 const LINKS: &str = "links";
 const WRONG: &str = "wrong";
+const ALSO: &str = "also";
 const CODE: &str = "code";
 const TITLES: &str = "titles";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
@@ -270,9 +271,27 @@ impl TraceFile {
         self.unknown.insert(WRONG.to_owned(), serde_json::json!(wrong));
     }
 
+    /// The breaches of rules that are less likely to have caused the failure than the [wrong step](Self::wrong_step), or cannot have.
+    pub fn other_breaches(&self) -> Vec<WrongStep> {
+        let stored = self.unknown.get(ALSO).and_then(|also| Vec::<WrongStep>::deserialize(also).ok());
+        let mut breaches = stored.unwrap_or_default();
+        breaches.retain(|breach| (1..=self.history.len() + self.steps.len()).contains(&breach.event));
+        breaches
+    }
+
+    /// Replaces the [other breaches](Self::other_breaches).
+    pub fn set_other_breaches(&mut self, breaches: &[WrongStep]) {
+        if breaches.is_empty() {
+            self.unknown.remove(ALSO);
+        } else {
+            self.unknown.insert(ALSO.to_owned(), serde_json::json!(breaches));
+        }
+    }
+
     /// Removes the first wrong step and the ranking of lines, which give the answer to an exercise away.
     pub fn forget_diagnosis(&mut self) {
         self.unknown.remove(WRONG);
+        self.unknown.remove(ALSO);
         let unranked =
             |sites: &Sites| sites.iter().filter(|site| site.kind != SiteKind::Suspect).cloned().collect();
         self.set_sites(&self.sites().iter().map(unranked).collect::<Vec<_>>());

@@ -11,6 +11,7 @@ fn the_schema_is_current() {
     let test = generator.subschema_for::<super::TestOrigin>();
     let code = generator.subschema_for::<super::extensions::Code>();
     let wrong = generator.subschema_for::<Option<super::WrongStep>>();
+    let also = generator.subschema_for::<Vec<super::WrongStep>>();
     let clocks = generator.subschema_for::<super::Clocks>();
     let picture = generator.subschema_for::<super::picture::StoredPictures>();
     let earlier = generator.subschema_for::<super::Earlier>();
@@ -24,6 +25,7 @@ fn the_schema_is_current() {
     let outside = "Whether a person has left the settings of the search, which its invariants may assume.";
     properties["outside"] = serde_json::json!({ "description": outside, "type": "boolean" });
     properties["wrong"] = wrong.into();
+    properties["also"] = also.into();
     properties["code"] = code.into();
     properties["clocks"] = clocks.into();
     properties["picture"] = picture.into();

@@ -1,0 +1,167 @@
+//! Finds the breaches of rules on a path, and chooses the one that has caused its failure.
+//!
+//! Code with several bugs breaks several rules, and the earliest breach often has no part in the failure. So the cause is the earliest
+//! breach of a rule that usually leads to this failure. Nothing after it is judged, since that may be its consequence. Without one, it is
+//! the earliest that can lead there, preferably within the stage that failed.
+
+use std::cmp::Reverse;
+use std::ops::RangeInclusive;
+
+use framework::testing::predicate::{Bearing, Execution, Rule, Symptom};
+use framework::testing::{Event, guard};
+use search::State;
+use supervisor::{Activity, Supervision};
+use trace::file::WrongStep;
+use trace::{TraceFile, titles};
+
+use crate::path::Path;
+
+/// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
+pub(super) const FIRST_EVENTS: usize = 4_000;
+const LAST_EVENTS: usize = 500;
+/// The description of the rules for a supervisor.
+const RULES: &str = "the explaining rules";
+
+/// The question for the cause of a failure.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Inquiry<'a> {
+    /// The rules of the lab.
+    pub rules: &'a [Rule],
+    /// The failure. Without one, any breach is a likely cause.
+    pub symptom: Option<Symptom<'a>>,
+    /// The number of events before the stage that failed.
+    pub stage_start: usize,
+    /// The supervisor of this process.
+    pub supervision: &'static Supervision,
+}
+
+/// The breaches on a path, in the order in which they show.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Breaches(Vec<Suspect>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Suspect {
+    step: WrongStep,
+    bearing: Bearing,
+    is_in_stage: bool,
+}
+
+/// The symptom of a verdict with this word and this name.
+#[doc(hidden)]
+pub fn symptom<'a>(word: &str, name: &'a str) -> Symptom<'a> {
+    match word {
+        "violated" => Symptom::Violation(name),
+        "time-up" | "waited" | "goal-not-found" | "goal-lost" | "livelock" | "stuck" => Symptom::Stall,
+        "handler-panicked" | "handler-hung" | "handler-died" => Symptom::Fault,
+        _ => Symptom::Other,
+    }
+}
+
+impl Breaches {
+    /// The breach that has most likely caused the failure, if any can have.
+    pub fn cause(&self) -> Option<&WrongStep> {
+        let related = self.0.iter().filter(|suspect| suspect.bearing > Bearing::Unrelated);
+        Some(&related.min_by_key(|suspect| Reverse((suspect.bearing, suspect.is_in_stage)))?.step)
+    }
+
+    /// Stores the cause in a trace, and the other breaches: one for each rule and each event.
+    pub fn record(&self, file: &mut TraceFile) {
+        let cause = self.cause();
+        let mut others: Vec<WrongStep> = Vec::new();
+        for Suspect { step, .. } in &self.0 {
+            let is_same = |known: &WrongStep| known.rule == step.rule || known.event == step.event;
+            if !cause.into_iter().chain(&others).any(is_same) {
+                others.push(step.clone());
+            }
+        }
+
+        file.set_wrong_step(cause);
+        file.set_other_breaches(&others);
+    }
+
+    pub(super) fn has_likely_cause(&self) -> bool {
+        self.0.iter().any(|suspect| suspect.bearing == Bearing::Likely)
+    }
+
+    pub(super) fn add_likely_cause(&mut self, step: WrongStep) {
+        self.0.push(Suspect { step, bearing: Bearing::Likely, is_in_stage: true });
+    }
+}
+
+impl<'a> Inquiry<'a> {
+    /// Judges the path that `events` take from an initial state.
+    pub fn breaches(&self, initial: State, events: &[Event]) -> Breaches {
+        if !self.can_judge() {
+            return Breaches::default();
+        }
+        let path = Path::along(initial, events);
+        let execution = path.execution();
+        let last = execution.last();
+        let mut rules = self.rules.iter().collect();
+
+        let mut breaches = self.judge(&execution, 1..=last.min(FIRST_EVENTS), &mut rules);
+        if !breaches.has_likely_cause() {
+            let from = FIRST_EVENTS.max(last.saturating_sub(LAST_EVENTS));
+            let late = self.judge(&execution, from..=last, &mut rules);
+            // A rule that is broken at once may have been broken in the events that were skipped.
+            breaches.0.extend(late.0.into_iter().filter(|suspect| suspect.step.event != from));
+        }
+        breaches
+    }
+
+    /// How likely the breach of a rule is to be the cause.
+    pub fn bearing(&self, rule: &Rule) -> Bearing {
+        match self.symptom {
+            None => Bearing::Likely,
+            Some(Symptom::Violation(name)) if titles::means(rule.name(), name) => Bearing::Likely,
+            Some(symptom) => rule.bearing(symptom),
+        }
+    }
+
+    /// Whether there are rules, and they are not known to end the process.
+    pub(super) fn can_judge(&self) -> bool {
+        !self.rules.is_empty() && self.supervision.fate_of(Activity::Predicate, RULES).is_none()
+    }
+
+    /// The breaches that some events show, up to the first likely cause. Rules that panic are removed: they may call a method that the
+    /// student has not written yet.
+    pub(super) fn judge(
+        &self,
+        path: &Execution<'_>,
+        numbers: RangeInclusive<usize>,
+        rules: &mut Vec<&'a Rule>,
+    ) -> Breaches {
+        let mut breaches = Breaches::default();
+        for number in numbers {
+            let _noted = self.supervision.note_text(Activity::Predicate, RULES);
+            let is_in_stage = number > self.stage_start;
+
+            let mut broken = Vec::new();
+            rules.retain(|rule| {
+                let is_known =
+                    |known: &Suspect| known.is_in_stage == is_in_stage && known.step.rule == rule.name();
+                if breaches.0.iter().any(is_known) {
+                    return true;
+                }
+                let judged = guard::catch(|| rule.check(path, number));
+                judged.map(|breach| broken.extend(breach.map(|breach| (*rule, breach)))).is_ok()
+            });
+
+            broken.sort_by_key(|(_, breach)| breach.event);
+            for (rule, breach) in broken {
+                let mut step = WrongStep::new(breach.event, rule.name(), &breach.reason);
+                step.sender = breach.sender;
+                rule.keywords().clone_into(&mut step.keywords);
+
+                let bearing = self.bearing(rule);
+                breaches.0.push(Suspect { step, bearing, is_in_stage });
+                if bearing == Bearing::Likely {
+                    return breaches;
+                }
+            }
+        }
+        breaches
+    }
+}
