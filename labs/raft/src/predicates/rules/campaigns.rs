@@ -7,14 +7,17 @@ use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
 use super::elections::false_request;
-use super::{Change, Sender, Servers, is_voter, log_end, names, values};
+use super::{Change, Sender, Servers, is_campaigning, is_voter, log_end, names, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
 
 pub(super) fn candidates_vote_for_themselves(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let term = after.current_term();
-    let reason = if after.role() != Role::Candidate {
+    // A candidate that a message carries into another term has not started an election.
+    let goes_on = before.role() == Role::Candidate
+        && (before.current_term() == term || servers.sender(number).is_some());
+    let reason = if after.role() != Role::Candidate || goes_on {
         return None;
     } else if before.role() != Role::Candidate && before.current_term() == term {
         format!("{server} became a candidate without leaving term {term} (§5.2)")
@@ -177,6 +180,26 @@ pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Opti
         sender.address
     );
     (timers.is_empty() && receivers == [sender.address]).then(|| Breach::at(heard, reason))
+}
+
+/// Blames a leader's message that adds an election timer, if an earlier one starts an election all the same.
+pub(super) fn old_timers_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let path = servers.path;
+    let Event::Fire { timer, .. } = path.event(number) else { return None };
+    let Change { server, before, after, .. } = servers.change(number)?;
+    let pending =
+        |at: usize| path.after(at).timers(server).iter().filter(|other| other.timer == timer.timer).count();
+    if before.role() != Role::Follower || !is_campaigning(after.role()) || pending(number - 1) < 2 {
+        return None;
+    }
+
+    let heard = path.events_at(server, number - 1).rfind(|at| pending(*at) != pending(at - 1))?;
+    let reason = format!(
+        "on this message from its leader, {server} set another timer {}, but the earlier one stayed pending; it started an election in \
+         event {number} (§5.2)",
+        timer.timer.kind()
+    );
+    (servers.leader_term(heard)? == before.current_term()).then(|| Breach::at(heard, reason))
 }
 
 /// The request of an event, if one pre-candidate refuses it to another of its term whose log is not behind.

@@ -12,10 +12,14 @@ use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::is_quorum;
 use crate::predicates::{describe, has_entry, term_at};
 
-/// The highest index up to which a follower's log may be the leader's.
-fn agreement(follower: &dyn Inspect, leader: &dyn Inspect) -> u64 {
-    let agrees = |index: &u64| term_at(leader, *index).is_none_or(|term| has_entry(follower, *index, term));
-    (1..=follower.last_index().min(leader.last_index())).rfind(agrees).unwrap_or(0)
+/// The highest index up to which a follower's log may be the leader's. The leader may have compacted in this step, and the term of a
+/// snapshot may be wrong, so only entries are compared.
+fn agreement(follower: &dyn Inspect, leader: &Change<'_>) -> u64 {
+    let agrees = |index: &u64| {
+        let own = leader.before.entry(*index).or_else(|| leader.after.entry(*index));
+        own.zip(follower.entry(*index)).is_none_or(|(own, theirs)| own.term == theirs.term)
+    };
+    (1..=follower.last_index().min(leader.after.last_index())).rfind(agrees).unwrap_or(0)
 }
 
 /// Only for designs that have a field of that name. It may be off by one unless it is seen to count from 0.
@@ -28,13 +32,13 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
             let believed = values::match_index(&fields, *other).filter(|index| *index > 0)?;
             // A successor may acknowledge entries and start its election in one step.
             let shows =
-                |state: &dyn Inspect| state.current_term() >= term && agreement(state, after) >= believed;
+                |state: &dyn Inspect| state.current_term() >= term && agreement(state, &change) >= believed;
             let mut replies = heard.iter().rev().filter(|(_, sender)| sender.address == *other);
             (!replies.any(|(_, sender)| sender.state.is_none_or(shows))).then_some((*other, believed))
         })?;
     let is_zero =
         |fields: Value| servers.addresses.iter().any(|other| values::match_index(&fields, *other) == Some(0));
-    let is_far = servers.at(number, follower).is_some_and(|state| believed > agreement(state, after) + 1);
+    let is_far = servers.at(number, follower).is_some_and(|state| believed > agreement(state, &change) + 1);
     if !is_far && !(1..=number).filter_map(|at| servers.fields(at)).any(is_zero) {
         return None;
     }
@@ -49,7 +53,7 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
     };
     let (state, message) = (reply.state?, reply.envelope.message.value());
     let claims = values::acknowledges(&message, believed);
-    let agreed = agreement(state, after);
+    let agreed = agreement(state, &change);
     Some(if state.current_term() < term {
         Breach::at(number, format!("{belief}, on a message of term {} (§5.1)", state.current_term()))
     } else if reply.grants() == Some(false) {

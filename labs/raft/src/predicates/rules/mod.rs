@@ -7,6 +7,7 @@ mod campaigns;
 mod clients;
 mod commits;
 mod elections;
+mod kinds;
 mod logs;
 mod membership;
 mod probe;
@@ -15,17 +16,22 @@ mod requests;
 mod restarts;
 mod snapshots;
 mod terms;
+mod unwritten;
 mod values;
 
 use std::collections::BTreeSet;
 
 use framework::testing::predicate::{Breach, Execution, Rule};
-use framework::testing::{Envelope, Value, View};
+use framework::testing::{Envelope, Payload, Value, View};
 use framework::{Address, Node};
 
 use crate::configuration::Configuration;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{self as p, Group, term_at};
+use kinds::Kind::{
+    Append, Apply, Campaign, Count, Delay, Duty, Learn, Membership, OldTerm, Reply, Restart, Restriction,
+    Snapshot, Victory, Vote,
+};
 use probe::Server;
 
 /// A path, whose servers are seen through [`Inspect`] alone: the rules are compiled once for all designs.
@@ -124,6 +130,16 @@ impl<'a> Servers<'_, 'a> {
         (probe::term_after(new, sender.envelope)? == term).then_some(term)
     }
 
+    /// A timer that an event's message makes its server set, if the server has started with the same one.
+    fn restarted_timer(&self, number: usize) -> Option<Payload> {
+        let (envelope, _) = self.path.received(number)?;
+        let mut copy = (self.look)(self.path.after(number - 1), envelope.to)?.copy();
+        let (_, set) = copy.handle(envelope.to, Some(envelope.from), &envelope.message)?;
+        let first = self.path.after(0).timers(envelope.to);
+        let mut set = set.into_iter().filter(|set| !set.length.is_cancel()).map(|set| set.timer);
+        set.find(|timer| first.iter().any(|pending| pending.timer == *timer))
+    }
+
     /// Whether the server of an event will [never](probe::never) do something by itself.
     fn never(&self, number: usize, done: &dyn Fn(&dyn Server, &[Address]) -> bool) -> bool {
         self.never_hearing(number, &[], done)
@@ -190,103 +206,114 @@ impl<N: Node + Inspect> Group<N> {
             })
         };
         let (steps, states) = (Rule::of_steps, Rule::of_states);
-        vec![
-            steps(p::terms_never_decrease::<N>()),
-            steps(p::pre_votes_keep_the_term::<N>()),
+        let of_protocol = [
+            (Vote, steps(p::terms_never_decrease::<N>())),
+            (Campaign, steps(p::pre_votes_keep_the_term::<N>())),
             // Shown as "a term increases only by an election or a message with a higher term".
-            rule("a term has a cause", terms::term_has_cause),
+            (Campaign, rule("a term has a cause", terms::term_has_cause)),
             // Shown as "the vote is cleared when the term increases".
-            rule("a vote belongs to a term", terms::vote_ends_with_term),
-            rule("later terms are adopted", terms::later_terms_win),
-            rule("stale leaders change nothing", terms::stale_leaders_are_ignored),
-            steps(p::one_vote_a_term::<N>()),
+            (Delay, rule("a vote belongs to a term", terms::vote_ends_with_term)),
+            (Append, rule("later terms are adopted", terms::later_terms_win)),
+            (Campaign, rule("the later term of a reply is adopted", terms::later_replies_win)),
+            (Victory, rule("a later term makes a follower", terms::later_terms_demote)),
+            (Campaign, rule("a candidate follows the leader of its term", terms::candidates_give_way)),
+            (Campaign, rule("stale leaders change nothing", terms::stale_leaders_are_ignored)),
+            (Vote, steps(p::one_vote_a_term::<N>())),
             // Shown as "votes go only to candidates in the voter's term".
-            rule("a vote is for a candidate of its term", elections::vote_is_of_term),
-            rule("election restriction", elections::vote_is_up_to_date),
+            (Vote, rule("a vote is for a candidate of its term", elections::vote_is_of_term)),
+            (Restriction, rule("election restriction", elections::vote_is_up_to_date)),
             // Shown as "a server that has not voted grants its vote to an up-to-date candidate".
-            rule("a free vote is given", elections::vote_is_given),
-            steps(p::leaders_were_candidates(self)),
-            rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves),
-            rule("a pre-vote comes first", campaigns::pre_vote_comes_first),
+            (Delay, rule("a free vote is given", elections::vote_is_given)),
+            (Victory, steps(p::leaders_were_candidates(self))),
+            (Vote, rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves)),
+            (Campaign, rule("a pre-vote comes first", campaigns::pre_vote_comes_first)),
             // Shown as "an election starts only after a timeout, a won pre-vote or a transfer".
-            rule("an election has a cause", campaigns::election_has_cause),
+            (Campaign, rule("an election has a cause", campaigns::election_has_cause)),
             // Shown as "the transfer target has caught up".
-            rule("a successor has the log", campaigns::successor_has_the_log),
+            (Campaign, rule("a successor has the log", campaigns::successor_has_the_log)),
             // Shown as "an election requires a majority of pre-votes".
-            rule("a pre-vote was won", campaigns::pre_vote_was_won),
-            rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given),
-            rule("a pre-vote request is answered", campaigns::pre_vote_is_answered),
-            rule("a message from the leader postpones the election", campaigns::leader_postpones),
-            rule("only votes are counted", elections::counts_only_votes),
+            (Campaign, rule("a pre-vote was won", campaigns::pre_vote_was_won)),
+            (Delay, rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given)),
+            (Delay, rule("a pre-vote request is answered", campaigns::pre_vote_is_answered)),
+            (Delay, rule("a message from the leader postpones the election", campaigns::leader_postpones)),
+            (Delay, rule("a replaced timer starts no election", campaigns::old_timers_are_ignored)),
+            (Victory, rule("only votes are counted", elections::counts_only_votes)),
             // Shown as "a leader received a majority of votes".
-            rule("a leader was elected", elections::leader_was_elected),
-            restarts::persists_before_sending(self).about("persist"),
-            restarts::crash_loses_nothing(self).about("persist recover"),
-            rule("entries come from the leader", logs::entries_are_current),
-            rule("only conflicts are removed", logs::removes_only_conflicts),
-            // Shown as "a follower's log matches the leader's".
-            rule("a log follows the leader's", logs::follows_leader),
-            rule("a conflicting tail is removed", snapshots::conflicting_tail_goes),
-            steps(p::leader_append_only::<N>()),
-            steps(p::entries_are_made_by_leaders::<N>()),
-            steps(p::commit_index_never_decreases::<N>()),
-            steps(p::committed_entries_never_change::<N>()),
-            steps(p::only_own_term_is_counted::<N>()),
-            rule("matchIndex was acknowledged", commits::match_index_is_known),
-            // Shown as "only acknowledgments from the current term are counted".
-            rule("acknowledgments are of the term", commits::counts_own_term),
-            // Shown as "a follower acknowledges only entries that it has".
-            rule("acknowledgments are true", commits::acknowledges_what_it_has),
-            rule("a commit has a majority", commits::commit_has_majority),
-            // Shown as "a follower commits only what a leader has committed".
-            rule("followers commit what leaders did", commits::follower_commits),
-            rule("a restart commits nothing", commits::restart_commits_nothing).about("recover"),
-            states(p::indexes_in_order::<N>()),
-            steps(p::last_applied_never_decreases::<N>()),
-            steps(p::snapshots_never_get_older::<N>()),
-            states(p::snapshot_in_order::<N>()),
+            (Victory, rule("a leader was elected", elections::leader_was_elected)),
+            (Restart, restarts::persists_before_sending(self).about("persist")),
+            (Restart, restarts::crash_loses_nothing(self).about("persist recover")),
+            // The following rules trust the term of a snapshot.
             // Shown as "a snapshot's metadata matches the entries that it replaces".
-            rule("a snapshot describes its entries", snapshots::describes_its_entries),
-            states(p::terms_grow_along_a_log::<N>()),
-            rule("sessions are kept", snapshots::sessions_stay),
-            states(p::store_matches_log::<N>()),
+            (Snapshot, rule("a snapshot describes its entries", snapshots::describes_its_entries)),
+            (Append, rule("entries come from the leader", logs::entries_are_current)),
+            (Append, rule("only conflicts are removed", logs::removes_only_conflicts)),
+            // Shown as "a follower's log matches the leader's".
+            (Append, rule("a log follows the leader's", logs::follows_leader)),
+            (Snapshot, rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)),
+            (Append, steps(p::leader_append_only::<N>())),
+            (Append, steps(p::entries_are_made_by_leaders::<N>())),
+            (Learn, steps(p::commit_index_never_decreases::<N>())),
+            (Append, steps(p::committed_entries_never_change::<N>())),
+            (OldTerm, steps(p::only_own_term_is_counted::<N>())),
+            (Count, rule("matchIndex was acknowledged", commits::match_index_is_known)),
+            // Shown as "only acknowledgments from the current term are counted".
+            (Count, rule("acknowledgments are of the term", commits::counts_own_term)),
+            // Shown as "a follower acknowledges only entries that it has".
+            (Count, rule("acknowledgments are true", commits::acknowledges_what_it_has)),
+            (Count, rule("a commit has a majority", commits::commit_has_majority)),
+            // Shown as "a follower commits only what a leader has committed".
+            (Learn, rule("followers commit what leaders did", commits::follower_commits)),
+            (Restart, rule("a restart commits nothing", commits::restart_commits_nothing).about("recover")),
+            (Learn, states(p::indexes_in_order::<N>())),
+            (Apply, steps(p::last_applied_never_decreases::<N>())),
+            (Snapshot, steps(p::snapshots_never_get_older::<N>())),
+            (Snapshot, states(p::snapshot_in_order::<N>())),
+            (Append, states(p::terms_grow_along_a_log::<N>())),
+            (Apply, rule("sessions are kept", snapshots::sessions_stay)),
+            (Apply, states(p::store_matches_log::<N>())),
             // Shown as "the store matches the applied log entries".
-            rule("a store is the result of its entries", snapshots::store_matches_entries),
-            states(p::stores_agree::<N>()),
-            states(p::newest_configuration_is_used::<N>()),
-            rule("one change at a time", membership::one_change_at_a_time),
-            states(p::configurations_are_well_formed(self)),
-            states(p::earlier_configurations_are_committed(self)),
+            (Apply, rule("a store is the result of its entries", snapshots::store_matches_entries)),
+            (Apply, states(p::stores_agree::<N>())),
+            (Membership, states(p::newest_configuration_is_used::<N>())),
+            (Membership, rule("one change at a time", membership::one_change_at_a_time)),
+            (Membership, states(p::configurations_are_well_formed(self))),
+            (Membership, states(p::earlier_configurations_are_committed(self))),
             // Shown as "changing the voters keeps the learners".
-            rule("learners stay", membership::learners_stay),
-            steps(p::new_voters_have_caught_up(self)),
+            (Membership, rule("learners stay", membership::learners_stay)),
+            (Membership, steps(p::new_voters_have_caught_up(self))),
             // Shown as "a removed leader steps down only after C_new commits".
-            rule("a leader leaves last", membership::leader_leaves_last),
-            states(p::only_voters_campaign(self)),
+            (Campaign, rule("a leader leaves last", membership::leader_leaves_last)),
+            (Campaign, states(p::only_voters_campaign(self))),
             // Shown as "a membership change is acknowledged only after it commits".
-            rule("administrators are answered when committed", membership::answers_are_committed),
-            rule("a reply answers its request", clients::reply_is_fresh),
-            rule("writes are answered when committed", clients::write_is_committed),
-            rule("reads see earlier commits", clients::read_is_current),
+            (Reply, rule("administrators are answered when committed", membership::answers_are_committed)),
+            (Reply, rule("a reply answers its request", clients::reply_is_fresh)),
+            (Reply, rule("writes are answered when committed", clients::write_is_committed)),
+            (Reply, rule("reads see earlier commits", clients::read_is_current)),
             // Shown as "a stale leader gets a reply with the higher term".
-            rule("stale leaders are told", terms::stale_leaders_are_told),
+            (Delay, rule("stale leaders are told", terms::stale_leaders_are_told)),
             // Shown as "a candidate with a majority of votes becomes leader".
-            rule("a majority elects", progress::majority_elects),
+            (Duty, rule("a majority elects", progress::majority_elects)),
             // Shown as "a current-term entry on a majority is committed".
-            rule("a majority commits", progress::majority_commits),
-            rule("commits are applied", progress::commits_are_applied),
+            (Duty, rule("a majority commits", progress::majority_commits)),
+            (Duty, rule("commits are applied", progress::commits_are_applied)),
             // Shown as "every voter keeps an election timer".
-            rule("voters time out", progress::voters_time_out),
-            rule("leaders reach all members", progress::leaders_reach_members),
+            (Duty, rule("voters time out", progress::voters_time_out)),
+            (Duty, rule("leaders reach all members", progress::leaders_reach_members)),
             // Shown as "a leader appends client commands".
-            rule("leaders take commands", requests::leaders_take_commands),
+            (Duty, rule("leaders take commands", requests::leaders_take_commands)),
             // Shown as "a leader that loses its quorum steps down".
-            rule("a leader without answers steps down", progress::lonely_leaders_step_down),
-            rule("changes are finished", progress::changes_are_finished),
+            (Duty, rule("a leader without answers steps down", progress::lonely_leaders_step_down)),
+            (Duty, rule("changes are finished", progress::changes_are_finished)),
+        ];
+
+        let mut rules = vec![rule("the methods of Inspect are written", unwritten::inspect_is_written)];
+        rules.extend(of_protocol.map(|(kind, rule)| rule.leading_to(move |symptom| kind.bearing(symptom))));
+        rules.extend([
             Rule::of_verdict("term, vote and log are persisted").about("persist recover"),
             Rule::of_verdict("snapshots are persisted").about("persist recover"),
             Rule::of_verdict("reads make no entries"),
             Rule::of_verdict("who hears from a leader stays in its term"),
-        ]
+        ]);
+        rules
     }
 }

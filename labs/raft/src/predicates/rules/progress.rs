@@ -30,11 +30,13 @@ pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Optio
     let is_elected = is_quorum(servers.configuration(after), |voter| votes.contains(&voter));
     let leads = |later: &dyn Inspect| later.role() == Role::Leader || later.last_index() > after.last_index();
     (is_elected && servers.never(number, &|later, _| leads(later))).then(|| {
-        let (term, votes) = (own.0, names(votes));
-        Breach::at(
-            number,
-            format!("{server} has the votes of {votes} in term {term}, but does not lead (§5.2)"),
-        )
+        let term = own.0;
+        let reason = if votes.len() == 1 {
+            format!("{server} is a group of one, so its own vote in term {term} is a majority, but it does not lead (§5.2)")
+        } else {
+            format!("{server} has the votes of {} in term {term}, but does not lead (§5.2)", names(votes))
+        };
+        Breach::at(number, reason)
     })
 }
 
@@ -59,8 +61,13 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
     };
     let is_stuck = is_quorum(servers.configuration(after), holds)
         && servers.never(number, &|later, _| later.commit_index() >= index || later.role() != Role::Leader);
-    let reason =
-        format!("a majority has acknowledged index {index} to {server}, which does not commit it (§5.3)");
+    let reason = if is_quorum(servers.configuration(after), |voter| voter == server) {
+        format!(
+            "{server} is a group of one, so entry {index} is on a majority, but it does not commit it (§5.3)"
+        )
+    } else {
+        format!("a majority has acknowledged index {index} to {server}, which does not commit it (§5.3)")
+    };
     is_stuck.then(|| Breach::at(number, reason))
 }
 

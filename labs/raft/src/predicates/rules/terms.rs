@@ -3,7 +3,7 @@
 use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
-use super::{Change, Servers, is_campaigning};
+use super::{Change, Sender, Servers, is_campaigning};
 use crate::inspect::Role;
 
 /// A server enters a term by campaigning in it, or by hearing from a server that has reached it.
@@ -43,39 +43,82 @@ pub(super) fn vote_ends_with_term(servers: &Servers<'_, '_>, number: usize) -> O
     })
 }
 
-/// Only requests of leaders, and answers to leaders and candidates, are judged: a server may ignore candidates, and pre-votes change no term.
+/// The step and its message, if the server stays behind the term of that message.
+fn stays_behind<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>, Breach)> {
+    let (change, sender) = (servers.change(number)?, servers.sender(number)?);
+    let (term, theirs) = (change.after.current_term(), sender.state?.current_term());
+    (theirs > term).then(|| {
+        let reason = format!(
+            "{} stayed in term {term} on a message that {} sent in term {theirs} (§5.1)",
+            change.server, sender.address
+        );
+        (change, sender, Breach::at(number, reason))
+    })
+}
+
+/// Only requests of leaders are judged: a server may ignore candidates, and pre-votes change no term.
 pub(super) fn later_terms_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let (Change { server, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
-    let (from, term, theirs) = (sender.address, after.current_term(), sender.state?.current_term());
-    let is_request = || servers.leader_term(number).is_some();
-    let is_answer = || {
-        let Some(asker) = servers.sender(sender.number).filter(|asker| asker.address == server) else {
-            return false;
-        };
-        let was_candidate =
-            asker.state.is_some_and(|it| it.role() == Role::Candidate && it.current_term() == term);
-        (was_candidate && after.role() == Role::Candidate || servers.leader_term(sender.number) == Some(term))
-            && servers.change(sender.number).is_some_and(|step| step.before.current_term() > term)
+    let (.., breach) = stays_behind(servers, number)?;
+    servers.leader_term(number).map(|_| breach)
+}
+
+/// The same for answers to leaders and candidates.
+pub(super) fn later_replies_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (Change { server, after, .. }, sender, breach) = stays_behind(servers, number)?;
+    let term = after.current_term();
+    let asker = servers.sender(sender.number).filter(|asker| asker.address == server)?;
+
+    let was_candidate =
+        asker.state.is_some_and(|it| it.role() == Role::Candidate && it.current_term() == term);
+    let awaits_it =
+        was_candidate && after.role() == Role::Candidate || servers.leader_term(sender.number) == Some(term);
+    let was_ahead = servers.change(sender.number).is_some_and(|step| step.before.current_term() > term);
+    (awaits_it && was_ahead).then_some(breach)
+}
+
+pub(super) fn later_terms_demote(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
+    let role = match (before.role(), after.role()) {
+        (Role::Candidate, Role::Candidate) => "a candidate",
+        (Role::Leader, Role::Leader) => "the leader",
+        _ => return None,
     };
-    let reason = if theirs > term && (is_request() || is_answer()) {
-        format!("{server} stayed in term {term} on a message that {from} sent in term {theirs} (§5.1)")
-    } else if theirs == term && is_campaigning(after.role()) && is_request() {
-        format!("{server} went on campaigning after a message from {from}, the leader of its term (§5.2)")
-    } else {
-        return None;
-    };
-    Some(Breach::at(number, reason))
+    let (old, new) = (before.current_term(), after.current_term());
+    (new > old && sender.state?.current_term() == new).then(|| {
+        let reason = format!(
+            "{server}, {role} in term {old}, adopted term {new} from {}, but did not become a follower (§5.1)",
+            sender.address
+        );
+        Breach::at(number, reason)
+    })
+}
+
+pub(super) fn candidates_give_way(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, after, .. } =
+        servers.change(number).filter(|step| is_campaigning(step.after.role()))?;
+    let from = servers.sender(number)?.address;
+    let reason =
+        format!("{server} went on campaigning after a message from {from}, the leader of its term (§5.2)");
+    (servers.leader_term(number)? == after.current_term()).then(|| Breach::at(number, reason))
 }
 
 pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, before, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (term, theirs) = (before.current_term(), sender.state?.current_term());
+    if theirs >= term || servers.leader_term(number).is_none() {
+        return None;
+    }
+
+    let deed = if servers.path.changed(number) {
+        "changed its state".to_owned()
+    } else {
+        format!("reset its timer {}", servers.restarted_timer(number)?.kind())
+    };
     let reason = format!(
-        "{server}, in term {term}, changed its state on a message that {} sent as the leader of term {theirs} (§5.1)",
+        "{server}, in term {term}, {deed} on a message that {} sent as the leader of term {theirs} (§5.1)",
         sender.address
     );
-    (theirs < term && servers.leader_term(number).is_some() && servers.path.changed(number))
-        .then(|| Breach::at(number, reason))
+    Some(Breach::at(number, reason))
 }
 
 /// With check-quorum, only its answer to the leader brings a server in a later term back into the group.

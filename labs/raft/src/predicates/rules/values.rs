@@ -39,6 +39,13 @@ pub(super) fn named(message: &Value, words: &[&str]) -> Option<u64> {
         .find_map(|(name, part)| number(part).filter(|_| words.iter().any(|word| name.contains(word))))
 }
 
+/// A field of a server, or of the structs in it.
+pub(super) fn field<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
+    let Value::Record { fields, .. } = value else { return None };
+    let own = fields.iter().find(|(other, _)| other == name).map(|(_, field)| field);
+    own.or_else(|| fields.iter().find_map(|(_, inner)| field(inner, name)))
+}
+
 /// Whether a reply acknowledges an index, by that number or as a "next index" by the following one.
 pub(super) fn acknowledges(reply: &Value, index: u64) -> bool {
     let mut numbers = reply.parts().into_iter().filter(|(name, _)| !name.contains("term"));
