@@ -83,6 +83,7 @@ mod shorten_run;
 mod stage;
 mod supervise;
 mod text;
+mod ticks;
 mod unit_test;
 
 use allocator as _;

@@ -23,6 +23,8 @@ pub struct SearchTest {
     pub(crate) common: Settings,
     /// See [`lend_timers`](Self::lend_timers).
     pub(crate) disturbs: Option<Disturbs>,
+    /// See [`skip_ticks`](Self::skip_ticks).
+    pub(crate) skips_ticks: bool,
     pub(crate) groups: Groups,
     /// Whether [`rules`](Self::rules) was called.
     pub(crate) has_own_rules: bool,
@@ -42,7 +44,14 @@ impl SearchTest {
             supervision: context.supervision,
             ..Settings::default()
         };
-        Self { context, common, disturbs: None, groups: Groups::default(), has_own_rules: false }
+        Self {
+            context,
+            common,
+            disturbs: None,
+            skips_ticks: false,
+            groups: Groups::default(),
+            has_own_rules: false,
+        }
     }
 
     /// The seed of random probes, and of all other random choices in the test.
@@ -113,6 +122,13 @@ impl SearchTest {
     /// cannot start an election that repairs a bug. A [`perhaps`](Stage::perhaps) stage has no second try, since it passes without its goal.
     pub fn lend_timers(&mut self, disturbs: Disturbs) -> &mut Self {
         self.disturbs = Some(disturbs);
+        self
+    }
+
+    /// Repeats every later [`to_depth`](Stage::to_depth) stage for a design that counts ticks, from states in which the ticks before a timeout
+    /// have passed. Those do not count as depth. The repetitions are [bounded](Stage::bounded), so they fail only on a violation.
+    pub fn skip_ticks(&mut self) -> &mut Self {
+        self.skips_ticks = true;
         self
     }
 

@@ -15,7 +15,11 @@ use crate::corpus::{self, Found};
 use crate::effort::{self, Need};
 use crate::failed::Failed;
 use crate::search_test::{Disturbs, Explored, Reached, SearchTest, Starts};
+use crate::ticks::{self, Later};
 use crate::{judge, pursuit};
+
+/// The budget of a stage that is repeated [after ticks](SearchTest::skip_ticks).
+const STATES_AFTER_TICKS: u64 = 50_000;
 
 /// A stage without an aim.
 #[derive(Debug)]
@@ -433,6 +437,26 @@ impl Stage<'_, Covering> {
     ///
     /// Panics without a state to start from, or with several for random probes.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Explored, Failed> {
+        let explored = self.cover(start.states())?;
+        if let Covering::Depth(depth) = self.aim
+            && self.test.skips_ticks
+        {
+            self.cover_after_ticks(&start.states()[0], depth)?;
+        }
+        Ok(explored)
+    }
+
+    fn cover_after_ticks(&mut self, start: &State, depth: u32) -> Result<(), Failed> {
+        for Later { state, timeouts } in ticks::skipped(start, &self.settings.delivery) {
+            let ticks = state.depth() - start.depth() - timeouts;
+            let name = format!("{}, not counting {ticks} ticks", trace::titles::stage_title(&self.name));
+            let stage = Stage { test: self.test, name, settings: self.settings.clone(), aim: Aimless(()) };
+            stage.max_depth(depth.saturating_add(ticks)).bounded(STATES_AFTER_TICKS).cover(&[state])?;
+        }
+        Ok(())
+    }
+
+    fn cover(&mut self, start: &[State]) -> Result<Explored, Failed> {
         if self.test.context.is_replaying() {
             self.test.groups.fit(&mut self.settings, start.states());
             let context = &mut self.test.context;
