@@ -355,11 +355,17 @@ fn t07<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
     let first = elect::<D::Server>(&mut run, &servers, 0)?;
     let rest = without(&servers, &[first.leader]);
     run.network(|network| network.split([&[first.leader][..], &rest[..]]));
-    let second = elect::<D::Server>(&mut run, &rest, first.term)?;
-    // The first leader gets no messages and still sends heartbeats; the second is cut off.
+    elect::<D::Server>(&mut run, &rest, first.term)?;
+
+    // The first leader gets no messages and still sends heartbeats. They arrive for a while, so that no timeout from before is left.
+    run.network(|network| {
+        rest.iter().fold(network, |network, server| network.link(first.leader, *server, true))
+    });
+    let second = undisturbed::<D::Server>(&mut run, &rest, first.term)?;
+
+    // The second leader is cut off.
     run.network(|network| {
         for server in &rest {
-            network.link(first.leader, *server, true);
             network.link(second.leader, *server, false).link(*server, second.leader, false);
         }
         network

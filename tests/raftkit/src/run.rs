@@ -28,6 +28,13 @@ pub fn leaders<N: Node + Inspect>(view: &View<'_>) -> Vec<Elected> {
     nodes.map(|(leader, node)| Elected { leader, term: node.current_term() }).collect()
 }
 
+/// The number of entries that some server may still have to catch up with.
+pub fn backlog<N: Node + Inspect>(view: &View<'_>) -> u64 {
+    let longest = view.nodes::<N>().map(|(_, node)| node.last_index()).max().unwrap_or(0);
+    let applied = view.nodes::<N>().map(|(_, node)| node.last_applied()).min().unwrap_or(0);
+    longest.saturating_sub(applied)
+}
+
 /// Exactly one of `servers` is leader, in a term after `after`, and all others of them follow in its term.
 pub fn agreed<N: Node + Inspect>(servers: &[Address], after: u64) -> Predicate {
     let servers = servers.to_vec();
@@ -108,8 +115,19 @@ pub fn agree<D: Design>(
     client: &Interactive<D::Client>,
 ) -> Result<(), Failed> {
     let agree = logs_agree::<D::Server>(servers);
-    let until = run.now() + LONG;
+    let least_applied = |view: &View<'_>| {
+        servers.iter().filter_map(|server| view.node::<D::Server>(*server)).map(Inspect::last_applied).min()
+    };
+
+    // The reads get responses, so the run cannot see this stall by itself.
+    let start = run.now();
+    let mut until = start + LONG;
+    let mut applied = None;
     while run.now() < until {
+        if applied != run.inspect(least_applied) {
+            applied = run.inspect(least_applied);
+            until = (start + LONG).min(run.now().saturating_add(run.patience().unwrap_or(LONG)));
+        }
         for _ in 0..20 {
             if run.check(&agree)?.is_ok() {
                 return Ok(());
@@ -118,7 +136,7 @@ pub fn agree<D: Design>(
         }
         run.ask(client, KvCommand::Get { key: "agree".to_owned() }, LONG)?;
     }
-    let agree = storekit::overdue(agree, LONG);
+    let agree = storekit::overdue(agree, Duration::from_secs((run.now() - start).as_secs()));
     Ok(run.wait_for(&agree, Duration::from_millis(100)).map(|_| ())?)
 }
 
@@ -159,7 +177,7 @@ pub fn undisturbed<N: Node + Inspect>(
             let reason = format!("none of {} servers did, although nothing disturbed it", servers.len());
             let stays =
                 Predicate::new("a leader stays leader for one second", move |_| Outcome::fails(&reason));
-            run.wait_for(&stays, ELECTION)?;
+            run.wait_for(&storekit::overdue(stays, ELECTION), longer_than_any_timer)?;
         }
     }
 }

@@ -9,7 +9,7 @@ use runner::{Run, Settings};
 use search::State;
 use testkit::{Aimless, Failed, GroupProperties, RunTest, SearchTest, Stage};
 
-use crate::run::leaders;
+use crate::run::{backlog, leaders};
 
 /// A system of a design, and its servers in the form for predicates.
 pub struct Setup<D: Design> {
@@ -101,7 +101,11 @@ impl<D: Design + Default> Setup<D> {
     /// When a node cannot be started.
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
         let group = &self.group;
-        let start = search.rules(group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)?;
+        let start = search
+            .rules(group.rules())
+            .lend_timers(disturbs::<D::Server>)
+            .skip_ticks()
+            .start(&self.system)?;
 
         let persistence = vec![durable_state_is_current(group), snapshot_is_persisted(group)];
         let invariants = [group.invariants(), group.membership_invariants(), persistence].concat();
@@ -116,6 +120,7 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// As [`start`](Self::start).
     pub fn run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
+        let settings = settings.give_up_when_stalled(backlog::<D::Server>);
         let run = test.rules(self.group.rules()).start(&self.system, settings)?;
         run.inspect(|view| self.check_beginning(view))?;
         Ok(run)
