@@ -16,8 +16,7 @@ pub fn print_found(found: Found, may_build: bool, console: &mut Console<'_>) -> 
     // Without rules, the event to look at is too uncertain to make everybody wait for a build.
     let build = if may_build && can_locate && trace.is_judged() { Build::Local } else { Build::Never };
     if console.progress && matches!(build, Build::Local) {
-        let _nobody_reads =
-            writeln!(console.err, "finding the lines that ran (the first time, this compiles)");
+        let _nobody_reads = writeln!(console.err, "finding the lines that ran");
     }
     // The trace of a goal is only saved on request.
     let saving = saved.is_none().then(|| format!("{} --trace trace.json", trace.origin.command));

@@ -58,6 +58,7 @@ pub(super) fn compile(
         cargo.arg("check").current_dir(work).env("CARGO_TARGET_DIR", root.join(FOLDER).join("target"));
     }
     cargo.args(["--quiet", "--locked", "--color=never", "--message-format=short"]);
+    let _announcement = shell::cargo::announce(&cargo, "your files as the graders will");
     let output = cargo.args(suites.iter().flat_map(|suite| ["--test", suite])).output()?;
     let printed = String::from_utf8_lossy(&output.stderr);
     let errors: Vec<&str> = printed.lines().filter(|line| !line.contains("warning: ")).take(20).collect();

@@ -253,7 +253,8 @@ impl Watch {
 
     fn start(&self, round: &Round, folder: &Path) -> io::Result<Group> {
         let mut command = shell::cargo::command(&self.root);
-        command.args(["test", "--quiet", "--test", &self.suite]);
+        // Not quiet: only cargo knows when the build ends and the tests begin.
+        command.args(["test", "--test", &self.suite]);
         if let Round::One(test) = round {
             command.args(["--", "--exact", test]).env("TESTKIT_OUT", folder);
             command.env("TESTKIT_LINES", std::env::var_os("TESTKIT_LINES").unwrap_or_else(|| "on".into()));

@@ -1,13 +1,23 @@
 //! Starts cargo for the students' tools, and finds the programs that it has built.
 
+use std::cell::Cell;
 use std::env;
-use std::io::BufRead;
+use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::{ExitCode, Problem};
+use crate::{ExitCode, Problem, Reminder};
+
+/// The time after which a build is announced.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+thread_local! {
+    /// Whether somebody waits for the builds of this thread.
+    static IS_AWAITED: Cell<bool> = const { Cell::new(true) };
+}
 
 /// Returns the command of the cargo that started this program, or else of the installed one, in a folder.
 pub fn command(folder: &Path) -> Command {
@@ -39,6 +49,25 @@ fn run(cargo: &mut Command) -> Result<Output, Problem> {
     cargo.output().map_err(|error| (ExitCode::Internal, format!("cannot start cargo: {error}")))
 }
 
+/// Announces a quiet build of `what` on the standard error output, unless the result is dropped soon.
+#[doc(hidden)]
+#[must_use]
+pub fn announce(cargo: &Command, what: &str) -> Option<Reminder> {
+    // Otherwise cargo shows its own progress.
+    let is_quiet = cargo.get_args().any(|word| word == "--quiet");
+    let line = format!("compiling {what} ...\n");
+    let say = move |_| {
+        let _nobody_reads = io::stderr().write_all(line.as_bytes());
+    };
+    (is_quiet && IS_AWAITED.get()).then(|| Reminder::start([PATIENCE], say))
+}
+
+/// Stops announcing the builds of this thread, because another one owns the screen.
+#[doc(hidden)]
+pub fn build_in_background() {
+    IS_AWAITED.set(false);
+}
+
 /// The fate of what the compiler says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Diagnostics {
@@ -62,7 +91,9 @@ pub fn build(
         Diagnostics::Shown => cargo.arg("--message-format=json-render-diagnostics").stderr(Stdio::inherit()),
         Diagnostics::Hidden => cargo.args(["--quiet", "--message-format=json"]),
     };
+    let _announcement = announce(cargo, &format!("`{name}`"));
     let output = run(cargo)?;
+
     if output.status.success() {
         let missing = || (ExitCode::Usage, format!("`{name}` is not a program"));
         return built_program(&output.stdout[..], name).ok_or_else(missing);
@@ -87,4 +118,19 @@ pub fn built_program(said: impl BufRead, name: &str) -> Option<(PathBuf, PathBuf
 
 fn messages(said: impl BufRead) -> impl Iterator<Item = Value> {
     said.split(b'\n').map_while(Result::ok).filter_map(|line| serde_json::from_slice(&line).ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_quiet_build_that_somebody_waits_for_is_announced() {
+        let mut cargo = command(Path::new("."));
+        assert!(announce(cargo.arg("build"), "it").is_none());
+        assert!(announce(cargo.arg("--quiet"), "it").is_some());
+
+        build_in_background();
+        assert!(announce(&cargo, "it").is_none());
+    }
 }

@@ -4,8 +4,11 @@
 
 pub mod cargo;
 mod exit_code;
+mod reminder;
 
 pub use exit_code::ExitCode;
+#[doc(hidden)]
+pub use reminder::Reminder;
 
 /// The reason why a command fails, with its exit code.
 pub type Problem = (ExitCode, String);
