@@ -144,13 +144,11 @@ impl Session {
         let store = Store::open(&places.grades, header, resume).map_err(|error| {
             format!("cannot write `{}`: {error}", places.grades.join("results.jsonl").display())
         })?;
+
+        let is_for_program = channel.is_some() || args.format == Some(FormatSetting::Json);
         Ok(Self {
             store,
-            status: if args.nocapture || args.format == Some(FormatSetting::Json) {
-                StatusLine::default()
-            } else {
-                StatusLine::of_terminal()
-            },
+            status: if is_for_program { StatusLine::default() } else { StatusLine::new(!args.nocapture) },
             channel,
             seed: number("TESTKIT_SEED")?,
             time: number("TESTKIT_TIME")?.unwrap_or(1.0),

@@ -41,6 +41,7 @@ impl Locator {
         let (wanted, failures) = mpsc::channel::<Wanted>();
         let thread = thread::spawn(move || {
             portable::os::process::lower_thread_priority();
+            tools::cargo::build_in_background();
 
             let mut clearest = Clearest::default();
             let mut explained = BTreeMap::new();

@@ -1,39 +1,55 @@
-//! The line on a terminal that shows the progress of the test whose row comes next.
+//! The signs of life of the test whose row comes next: its progress on a terminal, and elsewhere a rare line.
 
-use std::io::{self, IsTerminal};
-use std::sync::Arc;
+use std::io::{self, Write};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use search::Progress;
+use tools::Reminder;
 use trace::numbers::{counted, grouped};
 use trace::text::fit;
 use trace::titles::stage_title;
 
+use crate::context::locked;
 use crate::part::Test;
 use crate::request::LiveStage;
+
+/// The seconds after which a test says that it is running, if no terminal shows that.
+const REMINDERS: [u64; 7] = [10, 60, 120, 300, 600, 1200, 3600];
 
 /// Shows the progress of a test.
 pub(crate) type ProgressLine = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// The last line of the terminal. Without one, it shows nothing.
+/// The last line of the terminal. The default shows nothing.
 #[derive(Clone, Default)]
 pub(crate) struct StatusLine {
     bar: Option<ProgressBar>,
     /// The number of the test that it is about.
     awaited: Arc<AtomicU32>,
+    /// Without a bar, the seconds at which a line is printed instead, and the way to print it.
+    reminders: Option<(&'static [u64], ProgressLine)>,
+    reminder: Arc<Mutex<Option<Reminder>>>,
 }
 
 impl StatusLine {
-    pub(crate) fn of_terminal() -> Self {
-        if !io::stderr().is_terminal() {
-            return Self::default();
+    /// `may_draw` is false if tests print to the terminal.
+    pub(crate) fn new(may_draw: bool) -> Self {
+        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(10));
+        if !may_draw || bar.is_hidden() {
+            // Not on the standard output, which must not depend on the speed of the machine.
+            let print = |line: &str| {
+                let _nobody_reads = io::stderr().write_all(format!("{line}\n").as_bytes());
+            };
+            return Self { reminders: Some((&REMINDERS, Arc::new(print))), ..Self::default() };
         }
 
-        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(10));
-        if let Ok(style) = ProgressStyle::with_template("{prefix}{wide_msg}") {
+        if let Ok(style) = ProgressStyle::with_template("{prefix}{wide_msg} {elapsed}") {
             bar.set_style(style);
         }
+        // A run reports no progress, so only the time moves.
+        bar.enable_steady_tick(Duration::from_secs(1));
         Self { bar: Some(bar), ..Self::default() }
     }
 
@@ -41,8 +57,14 @@ impl StatusLine {
     pub(crate) fn await_test(&self, test: &Test) {
         self.awaited.store(test.number, Ordering::Relaxed);
         if let Some(bar) = &self.bar {
-            bar.set_message(format!("{} ...", test.short_name()));
-            bar.tick();
+            bar.reset_elapsed();
+            bar.set_message(format!("{} ... running", test.short_name()));
+        } else if let Some((seconds, print)) = self.reminders.clone() {
+            let name = test.short_name().to_owned();
+            let times = seconds.iter().copied().map(Duration::from_secs);
+            let remind =
+                move |time: Duration| print(&format!("{name} is still running after {} s", time.as_secs()));
+            *locked(&self.reminder) = Some(Reminder::start(times, remind));
         }
     }
 
@@ -62,7 +84,6 @@ impl StatusLine {
         Some(Arc::new(move |line| {
             if awaited.load(Ordering::Relaxed) == number {
                 bar.set_message(fit(&format!("{name} ... {line}"), 300));
-                bar.tick();
             }
         }))
     }
@@ -77,6 +98,7 @@ impl StatusLine {
 
     /// Removes the line for good.
     pub(crate) fn clear(&self) {
+        *locked(&self.reminder) = None;
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
         }
@@ -104,9 +126,22 @@ pub(crate) fn line(stage: Option<&LiveStage>, progress: &Progress) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
+
+    #[test]
+    fn without_a_terminal_the_awaited_test_says_that_it_is_running() {
+        let (say, said) = std::sync::mpsc::channel();
+        let print = move |line: &str| say.send(line.to_owned()).unwrap();
+        let status =
+            StatusLine { reminders: Some((&[0, u64::MAX], Arc::new(print))), ..StatusLine::default() };
+
+        for number in [1, 2] {
+            status.await_test(&Test::unit(number, "a", "It holds", |_| Ok(())));
+            assert_eq!(said.recv().unwrap(), format!("t0{number} is still running after 0 s"));
+        }
+        status.clear();
+        assert!(locked(&status.reminder).is_none());
+    }
 
     #[test]
     fn shows_the_progress_of_a_search() {
