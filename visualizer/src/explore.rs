@@ -73,7 +73,7 @@ fn split(args: &[OsString]) -> (Vec<OsString>, Vec<String>) {
 /// Runs a saved trace again with the code of its lab.
 pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
-    let trace = match TraceFile::load(&console.here.join(&path)) {
+    let trace = match TraceFile::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {
             console.error(error);

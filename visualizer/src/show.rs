@@ -81,7 +81,7 @@ pub(crate) fn with_view_options(command: Command) -> Command {
 /// Shows a trace.
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
-    let trace = match TraceFile::load(&console.here.join(&path)) {
+    let trace = match TraceFile::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {
             console.error(error);
@@ -93,7 +93,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         return console.written(written, ExitCode::Success);
     }
     let builder = trace.is_of_a_lab().then(|| builder(&trace, &path, console.here.clone()));
-    let mut session = Session::new(Model::whole(trace), Some(console.here.join(path)));
+    let mut session = Session::new(Model::whole(trace), Some(console.trace_file(&path)));
     session.builder = builder;
     if let Some(number) = matches.get_one::<usize>("step") {
         let step = session.model().step_called(*number);

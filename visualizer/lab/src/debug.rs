@@ -70,7 +70,7 @@ fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (E
     let usage = |problem: String| (ExitCode::Usage, problem);
     portable::os::require_unix("`debug`").map_err(|refusal| usage(refusal.to_string()))?;
 
-    let path = console.here.join(matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
+    let path = console.trace_file(&matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
     let model = Model::new(TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?);
     let trace = model.file();
     if !trace.is_of_a_lab() {

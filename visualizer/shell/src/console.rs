@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-use crate::ExitCode;
+use crate::{ExitCode, Workspace};
 
 /// The environment of one command.
 pub struct Console<'a> {
@@ -75,6 +75,15 @@ impl<'a> Console<'a> {
         })
     }
 
+    /// Returns the file of a trace that the user names. A test cannot know in which folder cargo was started, so the paths that it
+    /// prints are found from any folder of the workspace.
+    #[doc(hidden)]
+    pub fn trace_file(&self, path: &Path) -> PathBuf {
+        let own = self.here.join(path);
+        let of_test = Workspace::of_project(&self.here).root.join(path);
+        if path.starts_with("target") && !own.exists() && of_test.exists() { of_test } else { own }
+    }
+
     /// A path relative to the current folder, as the user would type it.
     pub fn relative(&self, path: &Path) -> String {
         portable::os::files::shown(path.strip_prefix(&self.here).unwrap_or(path))
@@ -96,4 +105,29 @@ pub fn on_terminal(run: impl FnOnce(&mut Console<'_>) -> ExitCode) -> ExitCode {
             writeln!(io::stderr(), "error: this is a bug in the tool or in the lab's setup, not in a node");
         ExitCode::Internal
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn the_trace_of_a_test_is_found_from_the_folder_of_a_lab() {
+        let dir = tempfile::tempdir().unwrap();
+        for file in ["Cargo.lock", "a.json", "target/a.json", "target/b.json", "lab/target/b.json"] {
+            let path = dir.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, "").unwrap();
+        }
+
+        let mut out = io::sink();
+        let mut err = io::sink();
+        let console = Console::buffered(&mut out, &mut err, dir.path().join("lab"));
+        assert_eq!(console.trace_file(Path::new("target/a.json")), dir.path().join("target/a.json"));
+        for own in ["a.json", "target/b.json", "target/missing.json"] {
+            assert_eq!(console.trace_file(Path::new(own)), console.here.join(own));
+        }
+    }
 }

@@ -73,7 +73,7 @@ pub(crate) fn definition() -> Command {
 /// Exports a trace.
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
-    let from = console.here.join(&path);
+    let from = console.trace_file(&path);
     let trace = match TraceFile::load(&from) {
         Ok(trace) => trace,
         Err(error) => {
