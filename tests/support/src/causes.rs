@@ -73,13 +73,7 @@ pub(crate) fn explained(
     if let Some(trace) = &diagnosis.trace {
         lines.push(command("  next: ", &format!("cargo lab show {trace}")));
         if diagnosis.locatable.is_some() {
-            // Without a build, the locations above are only the event's sends, timers and calls of `persist`.
-            let name = if diagnosis.explained.is_located {
-                "  all lines that ran: "
-            } else {
-                "  to find the faulty line: "
-            };
-            lines.push(command(name, &format!("cargo lab locate {trace}")));
+            lines.push(command("  the lines that ran: ", &format!("cargo lab locate {trace}")));
         }
         if has_events && portable::os::process::CAN_DEBUG {
             lines.push(command("  debug: ", &format!("cargo lab debug {trace}")));

@@ -8,10 +8,14 @@ use explainer::{Build, Tools};
 use serde_json::json;
 use shell::{Console, ExitCode, Problem, Workspace};
 use trace::file::{Site, SiteKind};
+use trace::numbers::counted;
+use trace::text::Place;
 use trace::{Model, TraceFile, code, text};
 
 /// The columns of a line in the block of a graded test.
 const BLOCK_WIDTH: usize = 98;
+/// The lines of the short listing. With the command and the next prompt, they fill a terminal of 24.
+const SCREEN_LINES: usize = 22;
 
 pub(crate) fn definition() -> Command {
     let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).required(true);
@@ -20,6 +24,7 @@ pub(crate) fn definition() -> Command {
     Command::new("locate")
         .about("List the lines that ran in the wrong step of a saved trace, and store them in it")
         .arg(file.help("A trace that a test or a search saved"))
+        .arg(Arg::new("all").long("all").action(ArgAction::SetTrue).help("List every function that ran"))
         .arg(against.help(
             "Also find the first event at which another build of its suite or driver behaves differently",
         ))
@@ -31,7 +36,7 @@ pub(crate) fn definition() -> Command {
 
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, Problem> {
     let usage = |problem: &str| (ExitCode::Usage, problem.to_owned());
-    let path = console.here.join(matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
+    let path = console.trace_file(&matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
     let trace = TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?;
     if !trace.is_of_a_lab() {
         return Err(usage("the trace is not of a lab's system, so it cannot be run again"));
@@ -57,20 +62,22 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         None => None,
     };
 
+    let places = explained.explanation.as_ref().map_or(&[][..], |it| &it.places);
     let mut lines = Vec::new();
     if matches.get_flag("json") {
-        let places = explained.explanation.iter().flat_map(|it| &it.places);
-        let places: Vec<&Site> = places.map(|place| &place.site).collect();
+        let places: Vec<&Site> = places.iter().map(|place| &place.site).collect();
         let answer = json!({"event": event, "first_difference": first, "functions": ran, "places": places});
         lines.push(answer.to_string());
     } else {
-        // The grader puts the output into a block of its feedback.
-        if matches!(build, Build::Local) {
-            lines = executed(event, &ran, &root, console.width);
-        }
-        lines.extend(
-            explained.explanation.iter().flat_map(|it| it.source(BLOCK_WIDTH)).map(|line| line.text()),
-        );
+        let listing = Listing { event, ran: &ran, root: &root, width: console.width };
+        let block =
+            explained.explanation.iter().flat_map(|it| it.source(BLOCK_WIDTH)).map(|line| line.text());
+        lines = match (&build, code::handling(model, event, &ran, &root)) {
+            // The grader puts the output into a block of its feedback.
+            (Build::Sandboxed(_), _) => block.collect(),
+            (_, Some(handling)) if !matches.get_flag("all") => listing.short(handling, places),
+            _ => listing.long().into_iter().chain(block).collect(),
+        };
         if against.is_some() {
             lines.push(format!("named event: {event}"));
             lines.push(format!(
@@ -91,20 +98,108 @@ fn functions<'m>(model: &'m Model, event: usize, root: &Path) -> Vec<&'m Site> {
     ran
 }
 
-/// The lines that some functions ran in an event.
-fn executed(event: usize, ran: &[&Site], root: &Path, width: usize) -> Vec<String> {
-    let known = if ran.is_empty() { " are not known." } else { ":" };
-    let mut lines = vec![format!("The lines that ran in event {event}{known}")];
-    for site in ran {
-        lines.push(text::one_line(&format!("{site}, in {}", site.function)));
-        let source = code::source(root, &site.file).unwrap_or_default();
+/// The functions that ran in an event, for a reader.
+struct Listing<'a> {
+    event: usize,
+    ran: &'a [&'a Site],
+    root: &'a Path,
+    width: usize,
+}
+
+impl Listing<'_> {
+    /// The lines of all functions.
+    fn long(&self) -> Vec<String> {
+        let known = if self.ran.is_empty() { " are not known." } else { ":" };
+        let mut lines = vec![format!("The lines that ran in event {}{known}", self.event)];
+        for site in self.ran {
+            lines.push(heading(site));
+            lines.extend(self.executed(site));
+        }
+        lines.push(String::new());
+        lines
+    }
+
+    /// One screen. It ends with the function that handled the event, since the eye begins above the prompt.
+    fn short(&self, handling: &Site, places: &[Place]) -> Vec<String> {
+        let mut lines = Vec::new();
+        if !places.is_empty() {
+            lines.push("Places to look at, which are a guess:".to_owned());
+            lines.extend(places.iter().map(|place| self.place(place)));
+            lines.push(String::new());
+        }
+
+        let others = match self.ran.len() as u64 - 1 {
+            0 => String::new(),
+            count => format!(" (`--all` adds {})", counted(count, "other function")),
+        };
+        lines.push(format!("The lines that ran in event {}{others}:", self.event));
+        lines.push(heading(handling));
+
+        // A function begins with its checks, and ends with its outcome.
+        let mut executed = self.executed(handling);
+        let room = SCREEN_LINES - lines.len();
+        if executed.len() > room {
+            let hidden = executed.len() - room + 1;
+            let gap = format!("{:>5} | (`--all` adds {hidden} lines)", "…");
+            executed.splice(room / 2..room / 2 + hidden, [gap]);
+        }
+        lines.extend(executed);
+        lines
+    }
+
+    /// `  labs/raft/src/server.rs:87 (event 3)  the text of the line`. The path is never cut, so that it stays a link.
+    fn place(&self, place: &Place) -> String {
+        let when = match (place.has_run, place.event == self.event) {
+            (true, true) => String::new(),
+            (true, false) => format!(" (event {})", place.event),
+            (false, _) => " (in a restart)".to_owned(),
+        };
+        let location = format!("  {}{when}", place.site);
+        let code = place.code.as_ref().unwrap_or(&place.site.function);
+        text::fit(&format!("{location}  {code}"), self.width.max(location.len() + 2))
+    }
+
+    /// The lines that one function ran, with their numbers.
+    fn executed(&self, site: &Site) -> Vec<String> {
+        let source = code::source(self.root, &site.file).unwrap_or_default();
         let own = (1..)
             .zip(source.lines())
             .filter(|(number, _)| site.executed().any(|lines| lines.contains(number)));
-        lines.extend(own.map(|(number, line)| {
-            text::fit(&format!("{number:>5} | {}", line.replace('\t', "    ")), width)
-        }));
+        own.map(|(number, line)| {
+            text::fit(&format!("{number:>5} | {}", line.replace('\t', "    ")), self.width)
+        })
+        .collect()
     }
-    lines.push(String::new());
-    lines
+}
+
+fn heading(site: &Site) -> String {
+    text::one_line(&format!("{site}, in {}", site.function))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_short_listing_fits_a_screen_and_ends_with_the_handling_function() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("a.rs"), "work();\n".repeat(99)).unwrap();
+        let site = |kind, line, function: &str, subject: &str| Site {
+            function: function.to_owned(),
+            ..Site::new(kind, "a.rs", line, subject.to_owned())
+        };
+        let vote = site(SiteKind::Ran, 1, "on_vote", "1-40");
+        let tidy = site(SiteKind::Ran, 50, "tidy", "50-99");
+        let guesses = [site(SiteKind::Suspect, 60, "tidy", ""), site(SiteKind::Suspect, 45, "recover", "")];
+
+        let mut trace = trace::sample::explained();
+        trace.set_sites(&[[].into(), [].into(), guesses.into_iter().chain([tidy.clone()]).collect()]);
+        let places = text::Explanation::of(&Model::whole(trace)).unwrap().places;
+
+        let listing = Listing { event: 3, ran: &[&vote, &tidy], root: dir.path(), width: 80 };
+        let short = listing.short(&vote, &places);
+        assert_eq!(short.len(), SCREEN_LINES);
+        insta::assert_snapshot!(short.join("\n"));
+        assert_eq!(listing.long().iter().filter(|line| line.ends_with("work();")).count(), 90);
+    }
 }

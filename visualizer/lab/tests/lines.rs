@@ -40,7 +40,13 @@ fn counters_show_the_lines_that_ran_and_those_that_did_not() {
     file.verdict.kind = "violated".to_owned();
     file.set_wrong_step(Some(&trace::file::WrongStep::new(1, "a rule", "the server answered")));
     file.save(&trace).unwrap();
-    let places = lab(&["locate", trace.to_str().unwrap()]);
+    let short = lab(&["locate", trace.to_str().unwrap()]);
+    assert!(
+        short.split_once(", in on_ping_request\n").is_some_and(|(_, end)| end.contains("Pong")),
+        "{short}"
+    );
+
+    let places = lab(&["locate", trace.to_str().unwrap(), "--all"]);
     assert!(
         places.starts_with("The lines that ran in event 1:")
             && places.contains("handler of event 1")

@@ -3,6 +3,7 @@
 //! The engine records the locations of sends, timers, `persist` and panics, and the handler is found by its name. A replay with coverage
 //! counters adds the lines that [ran](add_executed). All of those are facts. The ranking of the lines that ran is a guess.
 
+mod dispatch;
 mod executed;
 mod hazards;
 mod locate;
@@ -18,6 +19,8 @@ use portable::os::files::canonical;
 
 use crate::file::relative_path;
 
+#[doc(hidden)]
+pub use dispatch::handling;
 pub use executed::{Executed, add_executed};
 pub use hazards::hazards;
 pub use locate::{complete, handlers, locate};

@@ -115,6 +115,18 @@ pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
     found
 }
 
+/// Returns the bodies of the match arms whose patterns name a variant.
+pub(super) fn arms<'t, 'a>(tokens: &'t [Token<'a>], variant: &str) -> Vec<&'t [Token<'a>]> {
+    let mentions = (0..tokens.len()).filter(|at| tokens[*at].text == variant);
+    let arrows =
+        mentions.map(|at| next(tokens, at, &["=>", ",", ";"])).filter(|at| word(tokens, *at) == "=>");
+    let body = |arrow: usize| match word(tokens, arrow + 1) {
+        "{" => &tokens[arrow + 2..next(tokens, arrow + 2, &[])],
+        _ => &tokens[arrow + 1..next(tokens, arrow + 1, &[","])],
+    };
+    arrows.map(body).collect()
+}
+
 /// The index of the brace that opens the block of the keyword at an index. The `if` of a guard has none.
 fn block_of(tokens: &[Token<'_>], keyword: usize) -> Option<usize> {
     let mut open = next(tokens, keyword + 1, &["{", "=>"]);
