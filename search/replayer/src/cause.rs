@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
-use framework::testing::predicate::{Bearing, Execution, Rule, Symptom};
+use framework::testing::predicate::{Bearing, Rule, Symptom};
 use framework::testing::{Event, guard};
 use search::State;
 use supervisor::{Activity, Supervision};
@@ -19,6 +19,8 @@ use crate::path::Path;
 /// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
 pub(super) const FIRST_EVENTS: usize = 4_000;
 const LAST_EVENTS: usize = 500;
+/// The number of events that are judged at a time. The rules see as many after them.
+const BATCH: usize = 250;
 /// The description of the rules for a supervisor.
 const RULES: &str = "the explaining rules";
 
@@ -93,21 +95,28 @@ impl Breaches {
 impl<'a> Inquiry<'a> {
     /// Judges the path that `events` take from an initial state.
     pub fn breaches(&self, initial: State, events: &[Event]) -> Breaches {
+        let mut breaches = Breaches::default();
         if !self.can_judge() {
-            return Breaches::default();
+            return breaches;
         }
-        let path = Path::along(initial, events);
-        let execution = path.execution();
-        let last = execution.last();
-        let mut rules = self.rules.iter().collect();
 
-        let mut breaches = self.judge(&execution, 1..=last.min(FIRST_EVENTS), &mut rules);
-        if !breaches.has_likely_cause() {
-            let from = FIRST_EVENTS.max(last.saturating_sub(LAST_EVENTS));
-            let late = self.judge(&execution, from..=last, &mut rules);
-            // A rule that is broken at once may have been broken in the events that were skipped.
-            breaches.0.extend(late.0.into_iter().filter(|suspect| suspect.step.event != from));
+        // The cause of a stalled run is usually early, and its later events are the slow ones.
+        let mut path = Path::along(initial, &[]);
+        let mut rules = self.rules.iter().collect();
+        for judged in (0..events.len().min(FIRST_EVENTS)).step_by(BATCH) {
+            path.follow(&events[..events.len().min(judged + 2 * BATCH)]);
+            self.judge(&path, judged + 1..=path.events.len().min(judged + BATCH), &mut rules, &mut breaches);
+            if breaches.has_likely_cause() {
+                return breaches;
+            }
         }
+
+        path.follow(events);
+        let last = path.events.len();
+        let from = FIRST_EVENTS.max(last.saturating_sub(LAST_EVENTS));
+        self.judge(&path, from..=last, &mut rules, &mut breaches);
+        // A rule that is broken at once may have been broken in the events that were skipped.
+        breaches.0.retain(|suspect| from == FIRST_EVENTS || suspect.step.event != from);
         breaches
     }
 
@@ -125,15 +134,16 @@ impl<'a> Inquiry<'a> {
         !self.rules.is_empty() && self.supervision.fate_of(Activity::Predicate, RULES).is_none()
     }
 
-    /// The breaches that some events show, up to the first likely cause. Rules that panic are removed: they may call a method that the
+    /// Adds the breaches that some events show, up to the first likely cause. Rules that panic are removed: they may call a method that the
     /// student has not written yet.
     pub(super) fn judge(
         &self,
-        path: &Execution<'_>,
+        path: &Path,
         numbers: RangeInclusive<usize>,
         rules: &mut Vec<&'a Rule>,
-    ) -> Breaches {
-        let mut breaches = Breaches::default();
+        breaches: &mut Breaches,
+    ) {
+        let path = &path.execution();
         for number in numbers {
             let _noted = self.supervision.note_text(Activity::Predicate, RULES);
             let is_in_stage = number > self.stage_start;
@@ -158,10 +168,9 @@ impl<'a> Inquiry<'a> {
                 let bearing = self.bearing(rule);
                 breaches.0.push(Suspect { step, bearing, is_in_stage });
                 if bearing == Bearing::Likely {
-                    return breaches;
+                    return;
                 }
             }
         }
-        breaches
     }
 }

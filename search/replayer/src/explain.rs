@@ -11,7 +11,7 @@ use supervisor::Supervision;
 use trace::file::{EXPLORED, Origin, WrongStep};
 use trace::{TraceFile, titles};
 
-use crate::cause::{FIRST_EVENTS, Inquiry, symptom};
+use crate::cause::{Breaches, FIRST_EVENTS, Inquiry, symptom};
 use crate::path::Path;
 
 /// The largest number of steps that are judged around a missed goal.
@@ -100,7 +100,7 @@ pub fn first_wrong_step(
 }
 
 /// Returns a way to a wrong step near `nearest`, the way to the state that came nearest to a missed goal. `None` if that way has a
-/// likely cause itself, or none is found.
+/// cause itself, or none is found.
 ///
 /// A refusal or an ignored message changes little, so the nearest state is usually the one before it. This therefore judges every step
 /// from the states of that way, breadth first and within the bounds of the search, also the steps that lead to no new state.
@@ -118,12 +118,19 @@ pub fn way_to_wrong_step(nearest: &Trace, settings: &Settings, rules: &[Rule]) -
         path.push(event)?;
         open.push_back((state, path.clone()));
     }
+
+    let mut judge = |path: &Path, numbers| {
+        let mut breaches = Breaches::default();
+        inquiry.judge(path, numbers, &mut rules, &mut breaches);
+        breaches
+    };
     if first != nearest.start.history().len()
-        || inquiry.judge(&path.execution(), 1..=first, &mut rules).has_likely_cause()
-        || inquiry.judge(&path.execution(), first + 1..=path.events.len(), &mut rules).cause().is_some()
+        || judge(&path, 1..=first).has_likely_cause()
+        || judge(&path, first + 1..=path.events.len()).cause().is_some()
     {
         return None;
     }
+
     let mut known: BTreeSet<Vec<u8>> = open.iter().filter_map(|(state, _)| state.encode().ok()).collect();
     let is_pruned = |state: &State| {
         let holds = guard::catch(|| prunes.iter().any(|prune| prune.check(&state.view()).is_ok()));
@@ -139,7 +146,7 @@ pub fn way_to_wrong_step(nearest: &Trace, settings: &Settings, rules: &[Rule]) -
                 continue;
             };
             let last = longer.events.len();
-            if inquiry.judge(&longer.execution(), last..=last, &mut rules).cause().is_some() {
+            if judge(&longer, last..=last).cause().is_some() {
                 let events = longer.events.split_off(first);
                 return Some(Trace { start: nearest.start.clone(), found_len: events.len(), events });
             }

@@ -24,8 +24,13 @@ impl Path {
     pub(super) fn along(initial: State, events: &[Event]) -> Self {
         let sent_at = initial.network().into_iter().map(|sent| (sent, 0)).collect();
         let mut path = Self { states: vec![initial], events: Vec::new(), sent_at };
-        events.iter().take(EVENTS_MAX).try_for_each(|event| path.push(event));
+        path.follow(events);
         path
+    }
+
+    /// Continues with those of `events` that come after its own.
+    pub(super) fn follow(&mut self, events: &[Event]) {
+        events.iter().take(EVENTS_MAX).skip(self.events.len()).try_for_each(|event| self.push(event));
     }
 
     pub(super) fn push(&mut self, event: &Event) -> Option<()> {
