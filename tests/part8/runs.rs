@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use clientserver::{Appends, KvWorkload, append_same_key_workload, different_keys_infinite_workload};
 use framework::Address;
-use framework::testing::Predicate;
 use framework::testing::predicate::{client_done, results_ok};
+use framework::testing::{Outcome, Predicate, View};
 use raft::{AdminCommand, AdminResponse, Inspect, Options, Reconfigurable, Role, server_addresses};
 use raftkit::{
     A1, A2, C1, LONG, S1, S2, S3, S4, S5, S6, Setup, elect, knows, leaders, settled, uses, with_noop, without,
@@ -53,9 +53,33 @@ impl<D: Reconfigurable + Default> Talk<D> {
         Self::new(test, 3, count, &with_noop(), [client()])
     }
 
+    /// Sends a command, and waits for the response. A failure says whether the command has got into a log.
+    fn ask(&mut self, command: &AdminCommand) -> Result<AdminResponse, Failed> {
+        let configurations = |view: &View<'_>| -> Vec<raft::Configuration> {
+            view.nodes::<D::Server>().filter_map(|(_, node)| node.configuration().cloned()).collect()
+        };
+        let before = self.run.inspect(configurations);
+        let answered = Predicate::new(format!("{A1} has the response to {command:?}"), move |view| {
+            if view.worker(A1).is_some_and(|worker| worker.result_count() == worker.sent_count()) {
+                return Outcome::holds();
+            }
+            let reason = match configurations(view).iter().find(|now| !before.contains(now)) {
+                Some(new) => format!("{A1} still waits, although a server uses {new}"),
+                None => format!("{A1} still waits, and no server has a new configuration"),
+            };
+            Outcome::fails(reason).blaming(A1, "results")
+        });
+
+        self.run.send(&self.admin, command.clone())?;
+        self.run.wait_for(&answered, PATIENCE)?;
+        self.run
+            .response(&self.admin)
+            .ok_or_else(|| Failed::because("the administrator has lost its response"))
+    }
+
     /// Sends a command that must be executed.
     fn done(&mut self, command: AdminCommand) -> Result<(), Failed> {
-        let response = self.run.ask(&self.admin, command.clone(), PATIENCE)?;
+        let response = self.ask(&command)?;
         check!(
             response == AdminResponse::Ok,
             "the administrator got {response:?} for {command:?}, expected Ok"

@@ -18,7 +18,9 @@ pub fn indexes_in_order<N: Node + Inspect>() -> Predicate {
             let first = node.first_index();
             format!("{server} has discarded all before index {first}, but applied only up to index {applied}")
         } else if let Some(hole) = (node.first_index()..=last).find(|index| node.entry(*index).is_none()) {
-            format!("the log of {server} ends at index {last}, but has no entry at index {hole}")
+            format!(
+                "the log of {server} ends at index {last}, but `Inspect::entry` has no entry at index {hole}"
+            )
         } else {
             return Outcome::holds();
         };

@@ -26,14 +26,20 @@ fn agreement(follower: &dyn Inspect, leader: &Change<'_>) -> u64 {
 pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
-    let (term, fields, heard) = (after.current_term(), servers.fields(number)?, servers.heard(&change));
+    let (term, fields) = (after.current_term(), servers.fields(number)?);
+    let earlier = servers.path.after(number - 1).any_node(server)?.value();
     let (follower, believed) =
         servers.addresses.iter().filter(|other| **other != server).find_map(|other| {
             let believed = values::match_index(&fields, *other).filter(|index| *index > 0)?;
+            // An older belief was judged at its own step.
+            if change.before.role() == Role::Leader && values::match_index(&earlier, *other) == Some(believed)
+            {
+                return None;
+            }
             // A successor may acknowledge entries and start its election in one step.
             let shows =
                 |state: &dyn Inspect| state.current_term() >= term && agreement(state, &change) >= believed;
-            let mut replies = heard.iter().rev().filter(|(_, sender)| sender.address == *other);
+            let mut replies = servers.heard(&change).rev().filter(|(_, sender)| sender.address == *other);
             (!replies.any(|(_, sender)| sender.state.is_none_or(shows))).then_some((*other, believed))
         })?;
     let is_zero =
@@ -91,7 +97,7 @@ fn unsupported<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Unsupport
     let is_own = |index: &u64| term_at(before, *index).or_else(|| term_at(after, *index)) == Some(term);
     let committed: Vec<u64> = (before.commit_index() + 1..=after.commit_index()).filter(is_own).collect();
     let (lowest, highest) = (*committed.first()?, *committed.last()?);
-    let heard = servers.heard(&change);
+    let heard: Vec<_> = servers.heard(&change).collect();
     let holders = |index: u64| -> BTreeSet<Address> {
         let has = |state: &dyn Inspect| state.current_term() >= term && has_entry(state, index, term);
         let senders = heard.iter().filter(|(_, sender)| sender.state.is_none_or(has));

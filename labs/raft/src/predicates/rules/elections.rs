@@ -103,7 +103,7 @@ fn usurpation<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a
     let has_voted = |sender: &Sender<'_>| {
         sender.state.is_none_or(|state| (state.current_term(), state.voted_for()) == own)
     };
-    let voters = servers.heard(&change).into_iter().filter(|(_, sender)| has_voted(sender));
+    let voters = servers.heard(&change).filter(|(_, sender)| has_voted(sender));
     let votes: BTreeSet<Address> = voters.map(|(_, sender)| sender.address).chain([change.server]).collect();
     let elects = |state| is_quorum(servers.configuration(state), |voter| votes.contains(&voter));
     // The same event may bring the configuration in which it is the only voter.

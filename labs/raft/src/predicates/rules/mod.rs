@@ -4,6 +4,7 @@
 //! that leaves the sender and the receiver as suspects, the message's fields decide between them (`values`).
 
 mod campaigns;
+mod catch_up;
 mod clients;
 mod commits;
 mod elections;
@@ -96,12 +97,13 @@ impl<'a> Servers<'_, 'a> {
     }
 
     /// The events in which a server got a message from another, since it entered its present term.
-    fn heard(&self, change: &Change<'a>) -> Vec<(usize, Sender<'a>)> {
+    fn heard(&self, change: &Change<'a>) -> impl DoubleEndedIterator<Item = (usize, Sender<'a>)> {
+        let server = change.server;
         let term = change.after.current_term();
         let in_term =
-            |number: &usize| self.at(*number, change.server).is_some_and(|own| own.current_term() == term);
+            move |number: &usize| self.at(*number, server).is_some_and(|own| own.current_term() == term);
         let events = self.path.events_at(change.server, change.number).filter(in_term);
-        events.filter_map(|number| Some((number, self.sender(number)?))).collect()
+        events.filter_map(|number| Some((number, self.sender(number)?)))
     }
 
     /// The messages that an event sent for the first time.
@@ -236,7 +238,7 @@ impl<N: Node + Inspect> Group<N> {
             (Delay, rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given)),
             (Delay, rule("a pre-vote request is answered", campaigns::pre_vote_is_answered)),
             (Delay, rule("a message from the leader postpones the election", campaigns::leader_postpones)),
-            (Delay, rule("a replaced timer starts no election", campaigns::old_timers_are_ignored)),
+            (Duty, rule("a replaced timer starts no election", campaigns::old_timers_are_ignored)),
             (Victory, rule("only votes are counted", elections::counts_only_votes)),
             // Shown as "a leader received a majority of votes".
             (Victory, rule("a leader was elected", elections::leader_was_elected)),
@@ -291,6 +293,7 @@ impl<N: Node + Inspect> Group<N> {
             (Reply, rule("reads see earlier commits", clients::read_is_current)),
             // Shown as "a stale leader gets a reply with the higher term".
             (Delay, rule("stale leaders are told", terms::stale_leaders_are_told)),
+            (Duty, rule("a request for a vote is handled", progress::vote_requests_are_handled)),
             // Shown as "a candidate with a majority of votes becomes leader".
             (Duty, rule("a majority elects", progress::majority_elects)),
             // Shown as "a current-term entry on a majority is committed".
@@ -299,6 +302,8 @@ impl<N: Node + Inspect> Group<N> {
             // Shown as "every voter keeps an election timer".
             (Duty, rule("voters time out", progress::voters_time_out)),
             (Duty, rule("leaders reach all members", progress::leaders_reach_members)),
+            (Duty, rule("followers get the leader's entries", catch_up::logs_are_repaired)),
+            (Duty, rule("followers learn of commits", catch_up::commits_are_learned)),
             // Shown as "a leader appends client commands".
             (Duty, rule("leaders take commands", requests::leaders_take_commands)),
             // Shown as "a leader that loses its quorum steps down".

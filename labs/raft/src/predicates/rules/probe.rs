@@ -21,7 +21,18 @@ pub(super) trait Server: Inspect {
     fn fields(&self) -> Value;
 
     /// Handles a message, or a timer if there is no sender. `None` if the payload is neither.
-    fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects>;
+    fn step(
+        &mut self,
+        own: Address,
+        from: Option<Address>,
+        input: &Payload,
+    ) -> Option<(Vec<Envelope>, Vec<PendingTimer>)>;
+
+    /// The same, for a caller that needs only the receivers of its messages.
+    fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects> {
+        let (sent, timers) = self.step(own, from, input)?;
+        Some((sent.iter().map(|envelope| envelope.to).collect(), timers))
+    }
 
     /// Returns the fields of the first message with which it would answer one.
     fn reply(&self, request: &Envelope) -> Option<Value>;
@@ -36,7 +47,12 @@ impl<N: Node + Inspect> Server for N {
         Value::of(self)
     }
 
-    fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects> {
+    fn step(
+        &mut self,
+        own: Address,
+        from: Option<Address>,
+        input: &Payload,
+    ) -> Option<(Vec<Envelope>, Vec<PendingTimer>)> {
         let (node, ctx) = with_first_options(|| {
             let (mut node, mut ctx) = (self.clone(), Context::new(own));
             match from {
@@ -46,17 +62,20 @@ impl<N: Node + Inspect> Server for N {
             Some((node, ctx))
         })?;
         *self = node;
-        let (mut receivers, mut timers) = Effects::default();
+        let mut sent = Vec::new();
+        let mut timers = Vec::new();
         for effect in ctx.into_effects() {
             match effect {
-                Effect::Send { to, .. } => receivers.push(to),
+                Effect::Send { to, message } => {
+                    sent.push(Envelope { from: own, to, message: Payload::new(message).ok()? })
+                }
                 Effect::SetTimer { timer, length } => {
                     timers.push(PendingTimer { timer: Payload::new(timer).ok()?, length });
                 }
                 Effect::Persist(_) => {}
             }
         }
-        Some((receivers, timers))
+        Some((sent, timers))
     }
 
     fn reply(&self, request: &Envelope) -> Option<Value> {

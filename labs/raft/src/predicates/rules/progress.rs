@@ -16,6 +16,35 @@ fn is_only_reply(servers: &Servers<'_, '_>, sender: &Sender<'_>) -> bool {
     servers.sent(sender.number).iter().filter(|sent| sent.to == sender.envelope.to).count() == 1
 }
 
+/// Only requests before the first leader are judged: afterwards, a server may ignore candidates for the sake of that leader.
+pub(super) fn vote_requests_are_handled(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, after, .. } = servers.change(number)?;
+    let request = servers.sender(number)?;
+    let candidate = request
+        .state
+        .filter(|state| state.role() == Role::Candidate && state.current_term() > after.current_term())?;
+
+    // With check-quorum or leases, a server that has just started may assume a leader.
+    let view = servers.path.after(number - 1);
+    let is_judged = servers.path.received(request.number).is_none()
+        && is_voter(servers.configuration(after), request.address)
+        && servers.past(number).all(|state| state.role() != Role::Leader)
+        && !servers.has_option(number, "check_quorum")
+        && !view.timers(server).iter().any(|pending| pending.length.is_wait());
+    if !is_judged || servers.path.changed(number) {
+        return None;
+    }
+
+    let mut copy = (servers.look)(view, server)?.copy();
+    let (receivers, timers) = copy.handle(server, Some(request.address), &request.envelope.message)?;
+    let reason = format!(
+        "{} asks for votes in term {}, but {server} neither adopts that term nor answers (§5.2)",
+        request.address,
+        candidate.current_term()
+    );
+    (receivers.is_empty() && timers.is_empty()).then(|| Breach::at(number, reason))
+}
+
 pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Candidate)?;
     let Change { server, after, .. } = change;
@@ -25,7 +54,7 @@ pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Optio
         servers.change(sender.number).is_some_and(|step| vote(step.before) != own && vote(step.after) == own)
             && is_only_reply(servers, sender)
     };
-    let grants = servers.heard(&change).into_iter().filter(|(_, sender)| is_grant(sender));
+    let grants = servers.heard(&change).filter(|(_, sender)| is_grant(sender));
     let votes: BTreeSet<Address> = grants.map(|(_, sender)| sender.address).chain([server]).collect();
     let is_elected = is_quorum(servers.configuration(after), |voter| votes.contains(&voter));
     let leads = |later: &dyn Inspect| later.role() == Role::Leader || later.last_index() > after.last_index();
@@ -54,10 +83,10 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
             && is_only_reply(servers, sender)
     };
     // Only the last reply of each follower counts: a late one may lower what the leader knows.
-    let heard = servers.heard(&change);
     let holds = |voter: Address| {
-        let last = heard.iter().rfind(|(_, sender)| sender.address == voter);
-        voter == server || last.is_some_and(|(_, sender)| acknowledges(sender))
+        let has_it = servers.at(number, voter).is_none_or(|state| state.last_index() >= index);
+        let last = || servers.heard(&change).rfind(|(_, sender)| sender.address == voter);
+        voter == server || has_it && last().is_some_and(|(_, sender)| acknowledges(&sender))
     };
     let is_stuck = is_quorum(servers.configuration(after), holds)
         && servers.never(number, &|later, _| later.commit_index() >= index || later.role() != Role::Leader);
@@ -120,9 +149,16 @@ pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) ->
         })
     };
     let member = configuration.members().into_iter().filter(needs).find(is_forgotten)?;
-    let reason = format!(
-        "after this step {server} leads, but none of its timers sends {member} anything (§5.2, §5.3)"
-    );
+    let reason = if servers
+        .at(number, member)
+        .is_some_and(|state| state.last_index() + 1 < after.first_index())
+    {
+        format!(
+            "{member} lacks entries that its leader {server} has discarded, and is sent no snapshot, nor anything else (§7)"
+        )
+    } else {
+        format!("after this step {server} leads, but none of its timers sends {member} anything (§5.2, §5.3)")
+    };
     Some(Breach::at(number, reason))
 }
 

@@ -35,20 +35,25 @@ pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) ->
     let is_idle = after.commit_index() == after.last_index() && after.configuration().is_none();
     // A snapshot may hide the command, and one server alone may do without a log.
     let has_log = after.first_index() == 1 && (after.last_index() > 0 || servers.addresses.len() > 1);
-    if after.role() != Role::Leader || !is_idle || !has_log {
+    if after.role() != Role::Leader
+        || !is_idle
+        || !has_log
+        || path.after(number).workers().all(|worker| worker.sent_count() == worker.result_count())
+    {
         return None;
     }
     let leads = |at: &usize| {
         let before = servers.at(at - 1, server);
         before.is_some_and(|own| (own.role(), own.current_term()) == (Role::Leader, after.current_term()))
     };
-    let reign: Vec<usize> = path.events_at(server, number).rev().take_while(leads).collect();
+    let reign = || path.events_at(server, number).rev().take_while(leads);
     let of_client =
         |at: usize| path.received(at).filter(|(message, _)| path.after(at).worker(message.from).is_some());
-    let (arrived, request) = reign.iter().find_map(|at| {
-        let (request, sent) = of_client(*at)?;
-        is_new_write(servers, &change, (request, sent)).map(|is_new| is_new.then_some((*at, request)))
+    let (arrived, request) = reign().find_map(|at| {
+        let (request, sent) = of_client(at)?;
+        is_new_write(servers, &change, (request, sent)).map(|is_new| is_new.then_some((at, request)))
     })??;
+    let reign: Vec<usize> = reign().collect();
     let is_noted =
         |at: &usize| of_client(*at).is_some_and(|(other, _)| other == request) && path.changed(*at);
     let takes_it = |later: &dyn Server| {

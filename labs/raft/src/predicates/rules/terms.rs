@@ -103,13 +103,15 @@ pub(super) fn candidates_give_way(servers: &Servers<'_, '_>, number: usize) -> O
 }
 
 pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let (Change { server, before, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
+    let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (term, theirs) = (before.current_term(), sender.state?.current_term());
     if theirs >= term || servers.leader_term(number).is_none() {
         return None;
     }
 
-    let deed = if servers.path.changed(number) {
+    let deed = if before.role() != Role::Follower && after.role() == Role::Follower {
+        "became a follower".to_owned()
+    } else if servers.path.changed(number) {
         "changed its state".to_owned()
     } else {
         format!("reset its timer {}", servers.restarted_timer(number)?.kind())

@@ -62,7 +62,8 @@ const OF_LOGS: [Method; 7] = [
         name: "entry",
         default: "`None`",
         is_default: |server| {
-            (server.first_index()..=server.last_index()).all(|index| server.entry(index).is_none())
+            (server.first_index().saturating_sub(1)..=server.last_index())
+                .all(|index| server.entry(index).is_none())
         },
         fields: &[],
         deed: "has an entry",
