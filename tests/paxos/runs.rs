@@ -147,9 +147,17 @@ pub(crate) fn concurrent_appends<D: Design + Default>(test: &mut RunTest) -> Res
 
 pub(crate) fn message_count<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
     const COMMANDS: u64 = 100;
-    let mut talk = Setup::<D>::talk(test, 5, 1, Network::reliable)?;
+    // A solution that clears no slots yet has hundreds here, too many to read after every event.
+    let setup = Setup::<D>::new(5, [])?;
+    let settings = test.simulated().network(Network::reliable).check(Check::AtWaits);
+    let run = setup.long_run(test, settings)?;
+    let mut talk = Talk::new(run, &setup.servers, 1, || D::default().client(&setup.servers))?;
+
+    // Changing leaders also cost messages and retries, so they are ruled out first.
     talk.append(1, "a")?;
     talk.pass(secs(2))?;
+    leader_stays::<D>(&mut talk)?;
+
     talk.append(1, "b")?;
     let (before, since) = (talk.run.traffic().total().sent, talk.run.now());
     for _ in 0..COMMANDS {
@@ -171,7 +179,6 @@ pub(crate) fn message_count<D: Design + Default>(test: &mut RunTest) -> Result<(
              `CLIENT_RETRY`, {CLIENT_RETRY:?}"
         );
     }
-    leader_stays::<D>(&mut talk)?;
     steady_retries::<D>(&mut talk)
 }
 

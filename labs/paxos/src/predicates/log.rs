@@ -1,11 +1,13 @@
 //! Properties of logs: the commands that may be chosen, and the slots that may be cleared.
 
+use std::borrow::Cow;
+
 use clientserver::KvResponse;
 use framework::testing::{Outcome, Predicate};
 use framework::{Address, Node};
 
 use crate::inspect::{Inspect, SlotStatus};
-use crate::predicates::{Group, deciders, describe, slots_of};
+use crate::predicates::{Group, deciders, describe};
 
 /// The answers of a server fit together: first come cleared slots, then others, and after the last one all are empty.
 ///
@@ -141,6 +143,7 @@ pub fn results_are_chosen<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     // Shown as "acknowledged writes were accepted by a majority".
     Predicate::new("finished writes are accepted by a majority", move |view| {
         let mut all = None;
+        let mut copies = None;
         for worker in view.workers() {
             let results = worker.results::<KvResponse>().unwrap_or_default();
             for (index, result) in results.iter().enumerate() {
@@ -153,13 +156,17 @@ pub fn results_are_chosen<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 }
                 // The first command of a client has number 1.
                 let (client, sequence) = (worker.address(), index as u64 + 1);
+                let copies = copies.get_or_insert_with(|| acceptances(all));
+                let start = copies.partition_point(|copy| (copy.client, copy.sequence) < (client, sequence));
+                let end = copies.partition_point(|copy| (copy.client, copy.sequence) <= (client, sequence));
+
                 // The servers that have accepted it in a slot, and all that decide there.
-                let accepted = |slot: u64| {
-                    let has = |node: &N| slots_of(node, client, sequence).any(|other| other == slot);
-                    let deciders = deciders(all, slot);
-                    (deciders.iter().filter(|(_, node)| has(node)).count(), deciders.len())
+                let accepted = |of_slot: &[Acceptance]| {
+                    let has = |server: Address| of_slot.iter().any(|copy| copy.server == server);
+                    let deciders = deciders(all, of_slot[0].slot);
+                    (deciders.iter().filter(|(server, _)| has(*server)).count(), deciders.len())
                 };
-                let slots = all.iter().flat_map(|(_, node)| slots_of(node.as_ref(), client, sequence));
+                let slots = copies[start..end].chunk_by(|one, other| one.slot == other.slot);
                 let counts: Vec<(usize, usize)> = slots.map(accepted).collect();
                 if !counts.iter().any(|(most, count)| 2 * most > *count || *count == 0) {
                     let (most, count) = counts.into_iter().max().unwrap_or((0, all.len()));
@@ -172,4 +179,32 @@ pub fn results_are_chosen<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         }
         Outcome::holds()
     })
+}
+
+/// A command in a slot of a server.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Acceptance {
+    client: Address,
+    sequence: u64,
+    slot: u64,
+    server: Address,
+}
+
+/// Returns the commands of all logs, sorted. A solution that clears no slots yet has long logs, so they are read only once.
+fn acceptances<N: Node + Inspect>(all: &[(Address, Cow<'_, N>)]) -> Vec<Acceptance> {
+    let mut found = Vec::new();
+    for (server, node) in all {
+        for slot in node.first_non_cleared()..=node.last_non_empty() {
+            if let Some(command) = node.command(slot) {
+                found.push(Acceptance {
+                    client: command.client,
+                    sequence: command.sequence,
+                    slot,
+                    server: *server,
+                });
+            }
+        }
+    }
+    found.sort_unstable();
+    found
 }
