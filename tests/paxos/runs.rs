@@ -7,7 +7,8 @@ use clientserver::{
     different_keys_infinite_workload, simple_workload,
 };
 use framework::Address;
-use framework::testing::predicate::results_ok;
+use framework::testing::predicate::{clients_done, results_ok};
+use paxos::predicates::with_standstill;
 use paxos::{CLIENT_RETRY, Design, Inspect};
 use paxoskit::{Setup, agree};
 use runner::{Check, Nemesis, Network, Run};
@@ -30,7 +31,7 @@ fn until_done<D: Design + Default>(
     let setup = Setup::<D>::new(servers, workloads)?;
     let settings = test.simulated().invariant(results_ok()).check(check).network(network);
     let mut run = setup.run(test, settings)?;
-    run.wait_for_clients(LONG)?;
+    run.wait_for(&with_standstill::<D::Server>(clients_done()), LONG)?;
     Ok(run)
 }
 
@@ -41,7 +42,7 @@ pub(crate) fn client_waits<D: Design + Default>(test: &mut RunTest) -> Result<()
     talk.run.network(|network| network.split(servers.chunks(1)));
     talk.append_without_answer(1, "a", "no server reaches another")?;
     talk.heal();
-    talk.run.wait_for_clients(LONG)?;
+    talk.run.wait_for(&with_standstill::<D::Server>(clients_done()), LONG)?;
     talk.expect(1, "a")
 }
 
@@ -102,7 +103,7 @@ pub(crate) fn progress_after_heal<D: Design + Default>(test: &mut RunTest) -> Re
     talk.append_without_answer(2, "b", "only two of five servers are connected to client2")?;
     talk.append_without_answer(3, "c", "only two of five servers are connected to client3")?;
     talk.heal();
-    talk.run.wait_for_clients(LONG)?;
+    talk.run.wait_for(&with_standstill::<D::Server>(clients_done()), LONG)?;
     talk.append(1, "d")?;
     let value = talk.get(2)?;
     let mut letters: Vec<char> = value.chars().collect();
@@ -257,9 +258,11 @@ fn sizes<D: Design + Default>(talk: &mut Talk<D::Client>, when: &str) -> Result<
     }
     for server in talk.servers.clone() {
         let size = talk.run.state_size(server)?;
+        let first = talk.run.inspect(|view| view.node::<D::Server>(server).map(Inspect::first_non_cleared));
+        let kept = if first == Some(1) { "has cleared no slot, and " } else { "" };
         check!(
             size < VALUE,
-            "{when}, and every value is short, but {server} holds {size} bytes; it has to forget old commands"
+            "{when}, and every value is short, but {server} {kept}holds {size} bytes; it has to forget old commands"
         );
     }
     Ok(())

@@ -6,7 +6,7 @@ use framework::testing::Predicate;
 use framework::testing::predicate::{
     client_done, client_has_results, clients_done, none_decided, results_ok,
 };
-use paxos::predicates::{chosen_somewhere, knows_chosen};
+use paxos::predicates::{chosen_somewhere, knows_chosen, with_standstill};
 use paxos::{Design, Inspect};
 use paxoskit::{EVENTS, Setup, lead, reach};
 use search::State;
@@ -133,8 +133,8 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let setup = Setup::<D>::new(1, [put_append_get_workload()])?;
     search.invariant(results_ok());
     let start = setup.start(search)?;
-    let done =
-        search.stage("the client is done").goal(clients_done()).breadth_first_to(EVENTS).from(&start)?;
+    let goal = with_standstill::<D::Server>(clients_done());
+    let done = search.stage("the client is done").goal(goal).breadth_first_to(EVENTS).from(&start)?;
     search.stage("every state until then").prune(clients_done()).bounded(50_000).from(&start)?;
     Ok(done)
 }

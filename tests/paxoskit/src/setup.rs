@@ -185,7 +185,15 @@ pub fn agree<D: Design>(
             };
             let known = |slot: &u64| matches!(node.status(*slot), SlotStatus::Chosen | SlotStatus::Cleared);
             if let Some(slot) = (node.first_non_cleared()..=last).find(|slot| !known(slot)) {
-                return Outcome::fails(format!("slot {slot} of {server} is {:?}", node.status(slot)));
+                let status = node.status(slot);
+                let knowing =
+                    view.nodes::<D::Server>().find(|(_, other)| other.status(slot) >= SlotStatus::Chosen);
+                return Outcome::fails(match knowing {
+                    Some((other, _)) => format!(
+                        "{other} knows that slot {slot} is chosen, and {server} has not learned it: its slot is {status:?}"
+                    ),
+                    None => format!("slot {slot} of {server} is {status:?}, and nobody takes it as chosen"),
+                });
             }
         }
         Outcome::holds()

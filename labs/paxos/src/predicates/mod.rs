@@ -13,6 +13,7 @@ mod promises;
 mod proposals;
 mod rules;
 mod situations;
+mod standstill;
 mod steps;
 
 use std::borrow::Cow;
@@ -31,6 +32,8 @@ pub use log::{
 };
 pub use members::{members_are_those_of_the_store, nothing_runs_ahead, one_set_of_members_a_slot};
 pub use promises::promises_commute;
+#[doc(hidden)]
+pub use standstill::with_standstill;
 pub use steps::{chosen_commands_never_change, members_of_a_slot_never_change, slots_are_never_emptied};
 
 /// The servers of a system as they were created.
