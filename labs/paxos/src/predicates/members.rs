@@ -34,6 +34,12 @@ pub fn members_are_those_of_the_store<N: Node + Inspect>(first: BTreeSet<Address
         if decide == Some(&named) || decide.is_none() && !first.contains(&server) {
             return Outcome::holds();
         }
+        if executed == 0 && decide.is_none() && node.members(1).is_none() {
+            let reason = format!(
+                "`Inspect::members` still returns `None`, as in the skeleton, although {server} is one of the first members"
+            );
+            return Outcome::fails(reason).blaming(server, "");
+        }
         Outcome::fails(format!(
             "{server} has executed slot {executed}, after which the store names {}; they decide slot {slot}, {alpha} later, but {server} has its members as {}",
             names(&named),

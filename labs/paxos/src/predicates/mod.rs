@@ -15,6 +15,7 @@ mod rules;
 mod situations;
 mod standstill;
 mod steps;
+mod unwritten;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

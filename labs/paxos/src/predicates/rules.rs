@@ -19,6 +19,7 @@ impl<N: Node + Inspect> Group<N> {
             Rule::new(name, move |path, number| check(&group, path, number))
         };
         vec![
+            Rule::new("the methods of `Inspect` are written", Self::inspect_is_written),
             Rule::of_states(p::markers_in_order::<N>()),
             Rule::of_steps(p::chosen_commands_never_change::<N>()),
             Rule::of_steps(p::slots_are_never_emptied::<N>()),
