@@ -23,6 +23,7 @@ impl<N: Node + Inspect> Group<N> {
             Rule::of_states(p::markers_in_order::<N>()),
             Rule::of_steps(p::chosen_commands_never_change::<N>()),
             Rule::of_steps(p::slots_are_never_emptied::<N>()),
+            Rule::new("an executed slot stays chosen", Self::stays_chosen),
             // Shown as "a leader has promises from a majority".
             rule("a leader has promises", Self::leader_has_promises),
             rule("a leader proposes what is chosen", Self::proposes_what_is_chosen),
@@ -45,6 +46,19 @@ impl<N: Node + Inspect> Group<N> {
     pub(super) fn is_majority(&self, node: &N, counts: impl Fn(Address) -> bool) -> Option<bool> {
         let count = self.servers.iter().filter(|(server, _)| counts(*server)).count();
         node.members(node.last_executed() + 1).is_none().then_some(2 * count > self.servers.len())
+    }
+
+    /// Others rely on what a server has executed. Of a later slot, it may safely forget that it is chosen, and learn it again.
+    fn stays_chosen(path: &Execution<'_>, number: usize) -> Option<Breach> {
+        let (server, before, after) = Self::change(path, number)?;
+        let slot = (after.first_non_cleared()..=before.last_executed()).find(|slot| {
+            after.status(*slot) == SlotStatus::Accepted && before.status(*slot) == SlotStatus::Chosen
+        })?;
+        let reason = format!(
+            "{server} had executed {} in slot {slot}, and no longer takes it as chosen",
+            describe(before, slot)
+        );
+        Some(Breach::at(number, reason))
     }
 
     /// Since a server last led, a majority has sent it something.
