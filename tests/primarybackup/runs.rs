@@ -12,7 +12,7 @@ use framework::{Address, Application};
 use primarybackup::predicates::{has_started, views_follow_each_other};
 use primarybackup::{
     CLIENT_RETRY, Design, InspectServer, InspectViewServer, PING_CHECK_INTERVAL, PING_INTERVAL, VIEW_SERVER,
-    View, system,
+    View, around_difference, system,
 };
 use runner::{Check, Network};
 use storekit::{LONG, S1, S2, S3, Talk, linearizable};
@@ -408,10 +408,18 @@ fn concurrent<D: Design>(
     let before = read(&mut group)?;
     group.fail_over()?;
     let after = read(&mut group)?;
-    check!(
-        before == after,
-        "the primary answered {before:?}; after it has failed, its backup answers {after:?}"
-    );
+    for ((key, before), after) in keys.iter().zip(&before).zip(&after) {
+        let [old, new] = match (before, after) {
+            (KvResponse::GetResult { value: old }, KvResponse::GetResult { value: new }) => {
+                around_difference([old, new])
+            }
+            _ => [format!("{before:?}"), format!("{after:?}")],
+        };
+        check!(
+            before == after,
+            "the primary answered `{old}` for `{key}`; after it has failed, its backup answers `{new}`"
+        );
+    }
     linearizable(&group.talk.run)
 }
 

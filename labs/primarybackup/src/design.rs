@@ -6,6 +6,7 @@ use framework::testing::{System, SystemError, Value};
 use framework::{Address, Client, Node};
 
 use crate::client::StoreClient;
+use crate::excerpt::both_ends;
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::message::Message;
 use crate::server::StoreServer;
@@ -119,7 +120,7 @@ fn picture<D: Design>() -> Picture {
     Picture::of(move |views: &D::ViewServer| {
         row(views.view()).text("acknowledged", if views.is_acknowledged() { "yes" } else { "no" })
     })
-    .and(move |server: &D::Server| row(server.view()).text("store", content(server.store())))
+    .and(move |server: &D::Server| row(server.view()).text("store", both_ends(&content(server.store()))))
 }
 
 /// Returns the fields of a store without their names, which are a solution's own.

@@ -6,6 +6,7 @@
 mod client;
 mod design;
 pub mod drawn;
+mod excerpt;
 mod inspect;
 mod lab;
 mod message;
@@ -19,6 +20,8 @@ mod view_server;
 
 pub use client::StoreClient;
 pub use design::{Design, Handout, MessageOf, VIEW_SERVER, system};
+#[doc(hidden)]
+pub use excerpt::around_difference;
 pub use inspect::{InspectServer, InspectViewServer};
 pub use lab::PrimaryBackup;
 pub use message::Message;

@@ -1,5 +1,6 @@
 //! The rules that name the first wrong step of a counterexample. They decide no points.
 
+mod sequences;
 mod transfers;
 
 use clientserver::{KvCommand, KvResponse, KvStore};
@@ -7,6 +8,7 @@ use framework::testing::Value;
 use framework::testing::predicate::{Breach, Execution, Rule};
 use framework::{Application, Node};
 
+use crate::excerpt::around_difference;
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::predicates::views_follow_each_other;
 use transfers::{backup_has_state, backup_keeps_values, state_stays};
@@ -95,6 +97,10 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
     if path.events_at(backup, sent).any(had) {
         return None;
     }
+    if let Some(breach) = sequences::parting::<S>(path, sent, backup, &key, value) {
+        return Some(breach);
+    }
+
     let client = reply.to;
     let had_at = |at: usize| path.after(at).node::<S>(server).is_some_and(|own| has(own.store()));
     let stored = |at: usize| framework::testing::encode(path.after(at).node::<S>(backup)?.store()).ok();
@@ -115,9 +121,14 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
         (takes_it || had_at(asked) && stored(answered - 1) != stored(answered)).then_some((answered, asked))
     });
     if let Some((answered, asked)) = taken {
-        let reason = format!(
-            "{backup} took an update from {server} and answered, but does not have `{value}`, the result of an append of {client}"
-        );
+        let copy = transfers::value::<S>(path, answered, backup, &key).unwrap_or_default();
+        let [own, result] = around_difference([&copy, value]);
+        let lack = if value.starts_with(&copy) {
+            format!("does not have `{result}`, the result of an append of {client}")
+        } else {
+            format!("the two executed different sequences: it has `{own}`, and {client} got `{result}`")
+        };
+        let reason = format!("{backup} took an update from {server} and answered, but {lack}");
         return Some(Breach::at(answered, reason).or_sender(asked));
     }
     let answer = path.received(sent).filter(|(answer, _)| answer.from == backup);

@@ -9,7 +9,7 @@ use crate::inspect::{InspectServer, InspectViewServer};
 use crate::predicates::{finished_appends_are_kept, longest_results};
 
 /// The value of a key at a server after an event, empty if it has none; `None` if the server is down.
-fn value<S: Node + InspectServer>(
+pub(super) fn value<S: Node + InspectServer>(
     path: &Execution<'_>,
     number: usize,
     server: Address,
