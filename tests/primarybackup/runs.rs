@@ -6,16 +6,16 @@ use clientserver::{
     KvCommand, KvResponse, KvStore, KvWorkload, append_different_key_workload, append_same_key_workload,
     different_keys_infinite_workload, simple_workload,
 };
-use framework::testing::predicate::results_ok;
+use framework::testing::predicate::{client_has_results, clients_done, results_ok};
 use framework::testing::{Outcome, Predicate, Workload};
 use framework::{Address, Application};
 use primarybackup::predicates::{has_started, views_follow_each_other};
 use primarybackup::{
     CLIENT_RETRY, Design, InspectServer, InspectViewServer, PING_CHECK_INTERVAL, PING_INTERVAL, VIEW_SERVER,
-    View, around_difference, system,
+    View, around_difference, system, with_standstill,
 };
-use runner::{Check, Network};
-use storekit::{LONG, S1, S2, S3, Talk, linearizable};
+use runner::{Check, Network, Run};
+use storekit::{C1, LONG, S1, S2, S3, Talk, linearizable};
 use testkit::{Failed, Part, RunTest, Test, check};
 
 use super::{add, check_undecided, view};
@@ -251,13 +251,29 @@ fn get(key: &str) -> KvCommand {
     KvCommand::Get { key: key.to_owned() }
 }
 
+/// Waits for a goal of the only client that sends commands.
+fn wait_for_client<D: Design>(run: &mut Run, goal: Predicate) -> Result<(), Failed> {
+    run.wait_for(&with_standstill::<D::ViewServer, D::Server>(goal), LONG)?;
+    Ok(())
+}
+
 fn t01<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let cut_off = test.simulated().network(|network| network.network(false));
     let run = test.start(&system(&D::default(), 1, [])?, cut_off)?;
     let mut talk = Talk::new(run, &[S1], 1, || D::default().client())?;
     talk.append_without_answer(1, "a", "no message arrives")?;
+
     let run = test.start(&system(&D::default(), 1, [])?, test.simulated())?;
-    Talk::new(run, &[S1], 1, || D::default().client())?.append(1, "a")
+    let mut talk = Talk::new(run, &[S1], 1, || D::default().client())?;
+    let append = KvCommand::Append { key: "k".to_owned(), value: "a".to_owned() };
+    let answered = client_has_results(C1, 1).named(format!("client1 has the response to {append:?}"));
+    talk.send(1, append)?;
+    wait_for_client::<D>(&mut talk.run, answered)?;
+
+    let response = talk.response(1);
+    let ends_well = matches!(&response, Some(KvResponse::AppendResult { value }) if value.ends_with('a'));
+    check!(ends_well, "client1 appended `a` and got {response:?}");
+    Ok(())
 }
 
 fn t02<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
@@ -267,8 +283,7 @@ fn t02<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     // The client invokes its first command, and no message can arrive yet.
     run.run_for(Duration::ZERO)?;
     run.inspect(check_undecided)?;
-    run.wait_for_clients(LONG)?;
-    Ok(())
+    wait_for_client::<D>(&mut run, clients_done())
 }
 
 fn t03<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
@@ -322,8 +337,18 @@ fn t05<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     group.talk.run.run_for(10 * CLIENT_RETRY)?;
     let sent = group.talk.run.traffic().sent_by(Address::client(1)).sent - before;
     check!(sent == 0, "client1 has the response to its last command, but has sent {sent} more messages");
+
+    let is_copied = group.value_at(S2, "k").is_some();
     group.fail_over()?;
-    group.talk.expect(2, &(COMMANDS - 1).to_string())
+    let response = group.talk.ask(2, get("k"))?;
+    let expected = KvResponse::GetResult { value: (COMMANDS - 1).to_string() };
+    check!(
+        is_copied || response == expected,
+        "server1 answered {COMMANDS} puts, and its backup server2 executed none of them; after server1 has failed, client2 gets \
+         {response:?}"
+    );
+    check!(response == expected, "client2 got {response:?} for a get, expected {expected:?}");
+    Ok(())
 }
 
 fn t06<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
@@ -365,7 +390,7 @@ fn t08<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let mut group = Group::<D>::with_backup(test, 1)?;
     group.talk.run.network(Network::unreliable);
     group.add_clients([append_different_key_workload(rounds)])?;
-    group.talk.run.wait_for_clients(LONG)?;
+    wait_for_client::<D>(&mut group.talk.run, clients_done())?;
     group.fail_over()?;
     let expected: String = (0..rounds).map(|round| round.to_string()).collect();
     let key = format!("KEY-client{WORKERS}");

@@ -14,6 +14,7 @@ pub mod predicates;
 mod rules;
 mod server;
 mod situations;
+mod standstill;
 mod timer;
 mod view;
 mod view_server;
@@ -27,6 +28,8 @@ pub use lab::PrimaryBackup;
 pub use message::Message;
 pub use rules::rules;
 pub use server::StoreServer;
+#[doc(hidden)]
+pub use standstill::with_standstill;
 pub use timer::{CLIENT_RETRY, PING_CHECK_INTERVAL, PING_INTERVAL, Timer};
 pub use view::View;
 pub use view_server::ViewServer;

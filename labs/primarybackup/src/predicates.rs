@@ -22,7 +22,11 @@ pub fn has_started<V: Node + InspectViewServer>(view: view::View) -> Predicate {
                 .so_far(done, total)
         } else if !server.is_acknowledged() {
             let primary = view.primary.map_or_else(String::new, |primary| format!(", {primary},"));
-            Outcome::fails(format!("the primary of view {}{primary} has not acknowledged it", view.number))
+            // The skeleton gives this answer, too.
+            Outcome::fails(format!(
+                "the primary of view {}{primary} has not acknowledged it, says `InspectViewServer::is_acknowledged`",
+                view.number
+            ))
                 .blaming(address, "view")
         } else {
             Outcome::holds()
