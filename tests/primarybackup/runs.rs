@@ -14,7 +14,7 @@ use primarybackup::{
     CLIENT_RETRY, Design, InspectServer, InspectViewServer, PING_CHECK_INTERVAL, PING_INTERVAL, VIEW_SERVER,
     View, around_difference, system, with_standstill,
 };
-use runner::{Check, Network, Run};
+use runner::{Check, Network, Run, Settings};
 use storekit::{C1, LONG, S1, S2, S3, Talk, linearizable};
 use testkit::{Failed, Part, RunTest, Test, check};
 
@@ -140,6 +140,11 @@ const fn secs(secs: u64) -> Duration {
 /// Simulated time in which a view must begin: dozens of checks.
 const VIEW: Duration = secs(5);
 
+/// The settings of every run. A new backup can get the state in one message, so no server has a backlog.
+fn simulated(test: &RunTest) -> Settings {
+    test.simulated().give_up_when_stalled(|_| 0)
+}
+
 /// A run in which views come and go.
 pub(crate) struct Group<D: Design> {
     /// The run, with clients that the test controls.
@@ -149,8 +154,7 @@ pub(crate) struct Group<D: Design> {
 impl<D: Design> Group<D> {
     /// `server1` alone, and clients that the test controls.
     fn alone(test: &mut RunTest, clients: u16) -> Result<Self, Failed> {
-        let settings =
-            test.simulated().invariant(results_ok()).check(Check::Every(Duration::from_millis(50)));
+        let settings = simulated(test).invariant(results_ok()).check(Check::Every(Duration::from_millis(50)));
         let settings = settings.step_invariant(views_follow_each_other::<D::ViewServer>());
         test.rules(primarybackup::rules::<D::ViewServer, D::Server>());
         let run = test.start(&system(&D::default(), 1, [])?, settings)?;
@@ -258,12 +262,12 @@ fn wait_for_client<D: Design>(run: &mut Run, goal: Predicate) -> Result<(), Fail
 }
 
 fn t01<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
-    let cut_off = test.simulated().network(|network| network.network(false));
+    let cut_off = simulated(test).network(|network| network.network(false));
     let run = test.start(&system(&D::default(), 1, [])?, cut_off)?;
     let mut talk = Talk::new(run, &[S1], 1, || D::default().client())?;
     talk.append_without_answer(1, "a", "no message arrives")?;
 
-    let run = test.start(&system(&D::default(), 1, [])?, test.simulated())?;
+    let run = test.start(&system(&D::default(), 1, [])?, simulated(test))?;
     let mut talk = Talk::new(run, &[S1], 1, || D::default().client())?;
     let append = KvCommand::Append { key: "k".to_owned(), value: "a".to_owned() };
     let answered = client_has_results(C1, 1).named(format!("client1 has the response to {append:?}"));
@@ -278,8 +282,7 @@ fn t01<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
 
 fn t02<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let clients = [(Address::client(1), simple_workload())];
-    let mut run =
-        test.start(&system(&D::default(), 1, clients)?, test.simulated().invariant(results_ok()))?;
+    let mut run = test.start(&system(&D::default(), 1, clients)?, simulated(test).invariant(results_ok()))?;
     // The client invokes its first command, and no message can arrive yet.
     run.run_for(Duration::ZERO)?;
     run.inspect(check_undecided)?;

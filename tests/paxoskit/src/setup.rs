@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clientserver::KvWorkload;
 use framework::Address;
-use framework::testing::{Outcome, Predicate, StepPredicate, System};
+use framework::testing::{Outcome, Predicate, StepPredicate, System, View};
 use paxos::predicates::Group;
 use paxos::{Design, Inspect as _, Reconfigurable, SlotStatus, changing_system, system};
 use runner::{Network, Run, Settings};
@@ -96,7 +96,8 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// As [`run`](Self::run).
     pub fn long_run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
-        test.rules(self.group.rules()).start(&self.system, settings.invariants(self.invariants.clone()))
+        let settings = settings.invariants(self.invariants.clone()).give_up_when_stalled(backlog::<D>);
+        test.rules(self.group.rules()).start(&self.system, settings)
     }
 
     /// Starts a run of `servers` servers with `clients` clients that the test controls.
@@ -151,6 +152,13 @@ impl<D: Reconfigurable + Default> Setup<D> {
         let step_invariants = group.changing_step_invariants(alpha);
         Ok(Self { system, servers, group, invariants, step_invariants })
     }
+}
+
+/// The number of slots that the slowest server has yet to execute.
+fn backlog<D: Design>(view: &View<'_>) -> u64 {
+    let last = view.nodes::<D::Server>().map(|(_, node)| node.last_non_empty()).max().unwrap_or(0);
+    let executed = view.nodes::<D::Server>().map(|(_, node)| node.last_executed()).min().unwrap_or(0);
+    last.saturating_sub(executed)
 }
 
 /// The states in which a server has begun or ceased to lead since `start`, or has taken a ballot of its own. Such a ballot deposes
