@@ -12,6 +12,10 @@ use testkit::{Failed, Reached, SearchTest, Stage, Starts, ToGoal};
 /// search busy for minutes.
 pub const EVENTS: u32 = 60;
 
+/// The number of states in which a stage looks for the first leader breadth first; the reference needs 150. A fair run finds it too, and a
+/// solution that proposes nothing yet would spend the whole budget of every test here.
+const FIRST_LEADER_STATES: u64 = 20_000;
+
 /// Looks for a goal while only `nodes` exchange messages, and only the timers of `timers` fire.
 ///
 /// # Errors
@@ -50,6 +54,7 @@ pub fn lead<D: Design>(
         if node.leads() { leads.and(&has_command::<D::Server>(other, client, 1)) } else { leads }
     });
     let stage = towards(search, name, net, proposes::<D::Server>(server, client), from.states());
+    let stage = if from.depth() == 0 { stage.states(FIRST_LEADER_STATES) } else { stage };
     rivals.fold(stage, Stage::prune).from(from)
 }
 
