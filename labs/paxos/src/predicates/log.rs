@@ -78,13 +78,23 @@ pub fn chosen_by_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("chosen commands are accepted by a majority", move |view| {
         let mut all = None;
+        let mut previous: Option<&N> = None;
         for (server, node) in view.nodes::<N>() {
+            let checked = previous.replace(node);
             let first = node.first_non_cleared();
             // The last cleared slot speaks for all before it.
             for slot in (first - 1).max(1)..=node.last_non_empty() {
                 if !matches!(node.status(slot), SlotStatus::Chosen | SlotStatus::Cleared) {
                     continue;
                 }
+                // Servers mostly agree, and the same command need not be counted twice.
+                let agrees = |other: &N| {
+                    other.status(slot) == SlotStatus::Chosen && other.command(slot) == node.command(slot)
+                };
+                if checked.is_some_and(agrees) {
+                    continue;
+                }
+
                 let all = all.get_or_insert_with(|| group.look_at_all(view));
                 let has = |other: &N| match other.status(slot) {
                     SlotStatus::Empty => false,
