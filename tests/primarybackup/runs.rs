@@ -484,6 +484,15 @@ fn replaced<D: Design>(test: &mut RunTest, network: fn(&mut Network) -> &mut Net
         draw = draw.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         usize::try_from(draw >> 33).unwrap_or_default() % below
     };
+
+    // A backup that gets no commands yet shows here after dozens of events. Below it takes thousands, which are slow to minimize.
+    let mut brief = Group::<D>::with_backup(test, 2)?;
+    brief.talk.append(1, "a")?;
+    brief.remove(S1)?;
+    brief.wait(view(3, S2, None))?;
+    brief.talk.expect(2, "a")?;
+    drop(brief);
+
     let mut group = Group::<D>::with_backup(test, 1)?;
     group.add(S3)?;
     group.talk.run.network(network);
