@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use framework::testing::{PendingTimer, View};
+use framework::testing::{PendingTimer, Predicate, View};
 
 use crate::failure::FailureKind;
 use crate::world::World;
@@ -19,6 +19,8 @@ const ROUND_MIN: Duration = Duration::from_millis(500);
 /// The rounds for elections and retries.
 const ROUNDS: u64 = 60;
 const ROUNDS_PER_ENTRY: u64 = 2;
+/// The rounds after which the lab is first asked whether the run is stuck. It is asked again whenever they have doubled.
+const ROUNDS_TO_ASK: u64 = 4;
 /// The factor on all rounds while messages are lost by chance.
 const LOSSY_FACTOR: u64 = 4;
 /// The number of pending timers that a node without work may have, for each second of the longest. Heartbeats set a fifth of that at most.
@@ -36,6 +38,7 @@ pub(crate) struct Stall {
     /// The backlog at its start. Later entries are retries.
     backlog: u64,
     longest_timer: Duration,
+    rounds_to_ask: u64,
 }
 
 impl Stall {
@@ -45,6 +48,7 @@ impl Stall {
             responses: responses(world),
             backlog: backlog(&View::new(world)),
             longest_timer: longest_timer(world),
+            rounds_to_ask: ROUNDS_TO_ASK,
         }
     }
 
@@ -53,16 +57,27 @@ impl Stall {
         self.responses == responses(world) && world.next_action().is_none()
     }
 
-    /// Whether it has lasted longer than that of any correct design.
-    pub(crate) fn is_final(&mut self, world: &World) -> bool {
+    /// Whether it has lasted longer than that of any correct design, or for a while in a state that is `stuck`.
+    pub(crate) fn is_final(&mut self, world: &World, stuck: Option<&Predicate>) -> bool {
         self.longest_timer = self.longest_timer.max(longest_timer(world));
-        world.time() - self.since >= self.limit(world)
+        let length = world.time() - self.since;
+
+        if let Some(stuck) = stuck.filter(|_| length >= self.time_of(self.rounds_to_ask, world)) {
+            self.rounds_to_ask *= 2;
+            if world.ask(stuck).is_ok_and(|outcome| outcome.is_ok()) {
+                return true;
+            }
+        }
+        length >= self.limit(world)
     }
 
     pub(crate) fn limit(&self, world: &World) -> Duration {
+        self.time_of(self.backlog.saturating_mul(ROUNDS_PER_ENTRY).saturating_add(ROUNDS), world)
+    }
+
+    fn time_of(&self, rounds: u64, world: &World) -> Duration {
         let round = ROUND_MIN.max(self.longest_timer.saturating_mul(2));
         let factor = if world.network.is_lossy() { LOSSY_FACTOR } else { 1 };
-        let rounds = self.backlog.saturating_mul(ROUNDS_PER_ENTRY).saturating_add(ROUNDS);
         round.saturating_mul(u32::try_from(rounds.saturating_mul(factor)).unwrap_or(u32::MAX))
     }
 }

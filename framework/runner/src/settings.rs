@@ -70,6 +70,8 @@ pub struct Settings {
     pub observer: Option<Observer>,
     /// See [`give_up_when_stalled`](Self::give_up_when_stalled).
     pub(crate) backlog: Option<Backlog>,
+    /// See [`give_up_when`](Self::give_up_when).
+    pub(crate) stuck: Option<Predicate>,
 }
 
 impl Settings {
@@ -88,6 +90,7 @@ impl Settings {
             handler_time_max: Duration::from_secs(5),
             observer: None,
             backlog: None,
+            stuck: None,
         }
     }
 
@@ -137,6 +140,14 @@ impl Settings {
     #[must_use]
     pub fn give_up_when_stalled(mut self, backlog: fn(&View<'_>) -> u64) -> Self {
         self.backlog = Some(backlog);
+        self
+    }
+
+    /// Lets a wait [give up](Self::give_up_when_stalled) after 2 seconds without a response, or 8 times the longest timer, in a state that
+    /// is `stuck`. No correct design may have such a state.
+    #[must_use]
+    pub fn give_up_when(mut self, stuck: Predicate) -> Self {
+        self.stuck = Some(stuck);
         self
     }
 

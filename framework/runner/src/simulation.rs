@@ -3,11 +3,13 @@
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
+use framework::testing::Predicate;
 use framework::testing::guard::{self, Panic};
 
 use crate::chance::nanos;
 use crate::memo::Memo;
 use crate::patience::{self, Backlog, Stall};
+use crate::settings::Settings;
 use crate::world::{Parcel, World};
 
 /// The reason why time stopped.
@@ -30,6 +32,7 @@ pub(crate) struct Simulation {
     pub(crate) world: World,
     /// Set if waits give up when the run stalls.
     pub(crate) backlog: Option<Backlog>,
+    stuck: Option<Predicate>,
     queue: BinaryHeap<Reverse<Entry>>,
     /// The number of entries so far. Entries for the same time happen in the order in which they were planned.
     planned: u64,
@@ -73,8 +76,15 @@ impl Ord for Entry {
 }
 
 impl Simulation {
-    pub(crate) fn new(world: World, backlog: Option<Backlog>) -> Self {
-        Self { world, backlog, queue: BinaryHeap::new(), planned: 0, wakes: Vec::new() }
+    pub(crate) fn new(world: World, settings: &Settings) -> Self {
+        Self {
+            world,
+            backlog: settings.backlog,
+            stuck: settings.stuck.clone(),
+            queue: BinaryHeap::new(),
+            planned: 0,
+            wakes: Vec::new(),
+        }
     }
 
     fn plan(&mut self, at: u64, task: Task) -> u64 {
@@ -139,7 +149,8 @@ impl Simulation {
             }
 
             if let Some(stall) = stall.as_mut().filter(|stall| stall.continues(&self.world)) {
-                if stall.is_final(&self.world) {
+                let stuck = self.stuck.as_ref().filter(|_| !self.has_deferred_work());
+                if stall.is_final(&self.world, stuck) {
                     return Ok(ended);
                 }
             } else if goal.is_some() {
@@ -147,6 +158,13 @@ impl Simulation {
                 stall = guard::catch(|| Stall::begin(&self.world, backlog)).ok();
             }
         }
+    }
+
+    /// Whether a node's message to itself is on its way, which a predicate cannot see.
+    fn has_deferred_work(&self) -> bool {
+        let is_own =
+            |task: &Task| matches!(task, Task::Arrive(parcel) if parcel.envelope.from == parcel.envelope.to);
+        self.queue.iter().any(|Reverse(entry)| is_own(&entry.task))
     }
 
     /// Lets time pass until `until`, or until the goal holds.

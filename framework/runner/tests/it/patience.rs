@@ -56,6 +56,12 @@ fn only_a_run_that_asks_for_it_gives_up() {
 }
 
 #[test]
+fn a_state_that_is_known_to_be_stuck_ends_the_wait_sooner() {
+    assert_eq!(waited(ms(100), impatient().give_up_when(Predicate::always())), 2);
+    assert_eq!(waited(ms(100), impatient().give_up_when(Predicate::always().not())), 30);
+}
+
+#[test]
 fn slow_timers_losses_and_a_backlog_get_more_time() {
     assert_eq!(waited(secs(2), impatient()), 240);
     assert_eq!(waited(secs(60), impatient()), 600);
