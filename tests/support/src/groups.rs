@@ -25,16 +25,25 @@ pub(crate) struct Groups {
     pub(crate) added: GroupProperties,
     /// The initial state of each system, with all properties of its group.
     pub(crate) started: Vec<(State, GroupProperties)>,
+    /// The initial state of each system, with the states at which its stages [give up](crate::SearchTest::give_up_when).
+    pub(crate) stuck: Vec<(State, Predicate)>,
+}
+
+/// The entry of the system in which a stage starts.
+fn of_system<'e, T>(entries: &'e [(State, T)], starts: &[State]) -> Option<&'e T> {
+    // The states of one system share their list of addresses.
+    let addresses = starts.first()?.addresses();
+    entries.iter().find(|(initial, _)| ptr::eq(addresses, initial.addresses())).map(|(_, entry)| entry)
 }
 
 impl Groups {
+    pub(crate) fn stuck_in(&self, starts: &[State]) -> Option<Predicate> {
+        of_system(&self.stuck, starts).cloned()
+    }
+
     /// Replaces the kits' properties in the settings of a stage by those of the system in which it starts.
     pub(crate) fn fit(&self, settings: &mut Settings, starts: &[State]) {
-        // The states of one system share their list of addresses.
-        let is_searched = |initial: &State| {
-            starts.first().is_some_and(|start| ptr::eq(start.addresses(), initial.addresses()))
-        };
-        let Some((_, own)) = self.started.iter().find(|(initial, _)| is_searched(initial)) else { return };
+        let Some(own) = of_system(&self.started, starts) else { return };
 
         let added = &self.added;
         replace(&mut settings.invariants, &added.invariants, own.invariants.clone(), Predicate::name);

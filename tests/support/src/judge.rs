@@ -20,12 +20,12 @@ use crate::text::depth_covered;
 const TRACE_LINES: usize = 30;
 
 /// Judges a stage with goals, which passes when one is found.
-pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
+pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> Option<Failure> {
     match &results.verdict {
         Verdict::GoalFound { .. } => None,
         Verdict::Exhausted
         | Verdict::BudgetSpent(Budget::States | Budget::Depth | Budget::Probes | Budget::Memory) => {
-            Some(goal_missed(stage, results))
+            Some(goal_missed(stage, results, is_stuck))
         }
         Verdict::BudgetSpent(_) | Verdict::Canceled => Some(inconclusive(stage, results)),
         _ => Some(failing(stage, results, None)),
@@ -140,7 +140,7 @@ pub(crate) fn failing(stage: &StageContext<'_>, results: &Results, replayed: Opt
 }
 
 /// The failure of a stage whose goal was not found, although the search covered as much as it can or may.
-fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
+fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> Failure {
     let goals: Vec<&str> = stage.settings.goals.iter().map(|goal| goal.name()).collect();
     let goals = goals.join("` or `");
     let is_at_max_depth = results.verdict == Verdict::BudgetSpent(Budget::Depth)
@@ -158,7 +158,9 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
     let mut failure = Failure::fail("goal-not-found", message).detected_by(goals.clone());
     failure.cluster = Some(format!("{}/goal-not-found/{goals}", stage.name));
     failure.lines = extent(results);
-    if is_spent {
+    if is_spent && is_stuck {
+        failure.say("The search ended early, because the nodes get stuck even if no message is lost.");
+    } else if is_spent {
         failure.say(format!(
             "A fair run and walks of up to {} found no allowed path to the goal either. It may be impossible, or there may be too \
              many states on the way to it; `cargo lab doctor {}` shows what multiplies them.",

@@ -20,6 +20,11 @@ const STARTS_MAX: usize = 4;
 /// The number of events of a fair run.
 const RUN_EVENTS: usize = 5_000;
 
+/// The states and the depth of a [`glance`], and the events of its fair run.
+const GLANCE_STATES: u64 = 5_000;
+const GLANCE_DEPTH: u32 = 50;
+const GLANCE_EVENTS: usize = 200;
+
 /// The number of messages after which a fair run fires the next timer. Some protocols never fall silent.
 const BURST: usize = 200;
 
@@ -44,6 +49,38 @@ pub(crate) fn seek(
         (report.results, report.details.out_of_work) = (found, false);
     }
     Ok(report)
+}
+
+/// The result of a [`glance`].
+pub(crate) enum Glance {
+    /// What the whole search would have found.
+    Found(Report),
+    /// The goal was missed, and a fair run got stuck.
+    Stuck(Report),
+    Undecided,
+}
+
+/// Searches briefly, and then asks whether the nodes get `stuck`. Unfinished code would otherwise spend the whole budget of every test.
+pub(crate) fn glance(starts: &[State], settings: &Settings, stuck: &Predicate) -> Result<Glance, QueryError> {
+    let brief = Settings {
+        max_states: settings.max_states.into_iter().chain([GLANCE_STATES]).min(),
+        max_depth: settings.max_depth.into_iter().chain([starts[0].depth() + GLANCE_DEPTH]).min(),
+        max_memory: effort::modest_memory(settings),
+        ..settings.clone()
+    };
+    let report = effort::search(starts, &Settings { explain_missed: false, ..brief.clone() }, Need::Goal)?;
+    match report.results.verdict {
+        Verdict::Exhausted | Verdict::BudgetSpent(_) => {}
+        // The small budget may have ended among the goal states.
+        Verdict::GoalFound { .. } if settings.max_goal_states > 1 => return Ok(Glance::Undecided),
+        _ => return Ok(Glance::Found(report)),
+    }
+
+    let mut run = FairRun::new(&starts[0], settings);
+    if run.go(GLANCE_EVENTS) || !holds(stuck, run.cursor.state()) {
+        return Ok(Glance::Undecided);
+    }
+    effort::search(starts, &brief, Need::Goal).map(Glance::Stuck)
 }
 
 /// Returns the first goal or failure that a fair run or walks find.
@@ -149,14 +186,20 @@ impl<'a> FairRun<'a> {
 
     /// Returns the events up to the first goal state, faulty handler or panic, or all.
     fn run(mut self) -> Trace {
+        self.go(RUN_EVENTS);
+        self.trace
+    }
+
+    /// Tries about this many events. Returns whether one of them has ended the run.
+    fn go(&mut self, events: usize) -> bool {
         let mut timers = VecDeque::new();
-        while self.tried < RUN_EVENTS {
+        while self.tried < events {
             let end = self.tried + BURST;
             while self.tried < end
                 && let Some(message) = self.in_flight.pop_front()
             {
                 if self.take(Event::Deliver(message)) {
-                    return self.trace;
+                    return true;
                 }
             }
             if timers.is_empty() {
@@ -164,12 +207,12 @@ impl<'a> FairRun<'a> {
                 timers.extend(events.filter(|event| matches!(event, Event::Fire { .. })));
             }
             match timers.pop_front() {
-                Some(timer) if self.take(timer.clone()) => break,
+                Some(timer) if self.take(timer.clone()) => return true,
                 None if self.in_flight.is_empty() => break,
                 _ => {}
             }
         }
-        self.trace
+        false
     }
 
     /// Takes an event if the stage allows it. Returns whether the run ends with it.

@@ -132,6 +132,13 @@ impl SearchTest {
         self
     }
 
+    /// Gives a later [`goal`](Stage::goal) stage of this system only a small budget, if a short fair run misses the goal and ends in a state
+    /// that is `stuck`. No correct design may have such a state.
+    pub fn give_up_when(&mut self, start: &State, stuck: Predicate) -> &mut Self {
+        self.groups.stuck.push((start.clone(), stuck));
+        self
+    }
+
     /// Notes beside the test's result that it cannot decide whether a goal is always possible for this solution.
     pub fn leave_undecided(&mut self, goal: &str) -> &mut Self {
         self.context.note_undecided(goal, "always possible");

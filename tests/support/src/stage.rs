@@ -1,6 +1,6 @@
 //! One stage of a search test: its settings, its aim, and whether it met it.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 
 use format::{Judgement, StageRecord};
 use framework::Address;
@@ -14,6 +14,7 @@ use crate::context::StageContext;
 use crate::corpus::{self, Found};
 use crate::effort::{self, Need};
 use crate::failed::Failed;
+use crate::pursuit::Glance;
 use crate::search_test::{Disturbs, Explored, Reached, SearchTest, Starts};
 use crate::ticks::{self, Later};
 use crate::{judge, pursuit};
@@ -292,7 +293,17 @@ impl Stage<'_, ToGoal> {
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
         let (starts, disturbs, shallow) = (start.states(), self.test.disturbs, self.aim.shallow);
         let second_try = OnceCell::new();
+        let stuck = self.test.groups.stuck_in(starts).filter(|_| shallow.is_none());
+        let is_stuck = Cell::new(false);
         let search = |settings: &Settings| {
+            match stuck.as_ref().map(|stuck| pursuit::glance(starts, settings, stuck)).transpose()? {
+                Some(Glance::Found(report)) => return Ok(report),
+                Some(Glance::Stuck(report)) => {
+                    is_stuck.set(true);
+                    return Ok(report);
+                }
+                Some(Glance::Undecided) | None => {}
+            }
             let report = pursuit::seek(starts, settings, Need::Goal, shallow)?;
             if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
             {
@@ -309,7 +320,7 @@ impl Stage<'_, ToGoal> {
             })
         };
         let mut results = self.run(starts, search, &|stage, results| {
-            let mut failure = judge::goal_stage(stage, results)?;
+            let mut failure = judge::goal_stage(stage, results, is_stuck.get())?;
             second_try.get().into_iter().flatten().for_each(|line| failure.say(line));
             Some(failure)
         })?;
