@@ -40,7 +40,7 @@ impl<D: Reconfigurable + Default> Talk<D> {
     ) -> Result<Self, Failed> {
         let setup = Setup::<D>::changing(members, count, options, workloads, &[])?;
         let settings = setup.watch_changes(test.simulated()).invariant(results_ok());
-        let settings = settings.give_up_when_stalled(raftkit::backlog::<D::Server>);
+        let settings = setup.giving_up(settings);
         let mut run = test.rules(setup.group.rules()).start(&setup.system, settings)?;
         let servers = server_addresses(count);
         let admin = run.add_interactive(A1, D::default().admin(&servers))?;
@@ -502,7 +502,7 @@ pub(crate) fn members_come_and_go<D: Reconfigurable + Default>(test: &mut RunTes
         .check(Check::EveryEvents(5))
         .network(Network::unreliable)
         .schedule(nemesis.schedule(test.seed(), length));
-    let settings = settings.give_up_when_stalled(raftkit::backlog::<D::Server>);
+    let settings = setup.giving_up(settings);
     let mut run = test.rules(setup.group.rules()).start(&setup.system, settings)?;
     let admin = run.add_interactive(A1, D::default().admin(&servers))?;
     let learn = AdminCommand::AddLearner;

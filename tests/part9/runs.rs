@@ -39,7 +39,7 @@ fn talk<D: Reconfigurable + Default>(
     let setup = drifting::<D>(size, options, Vec::new(), &[])?;
     let (servers, settings) = (server_addresses(size.1), watched(test, &setup));
     // A server that waits to be added need not set a timer, which `Talk::new` demands.
-    let settings = settings.give_up_when_stalled(raftkit::backlog::<D::Server>);
+    let settings = setup.giving_up(settings);
     let run = test.rules(lease_rules::<D>(&setup.group)).start(&setup.system, settings)?;
     Talk::of(run, &servers, 2)
 }

@@ -38,7 +38,7 @@ pub use members::{
     A1, A2, about, all_have, follows, has, has_joint, has_learner, has_log_of, is_committed, joint, knows,
     none_has, settled, snapshot_has, stays_in_term, uses, with_noop,
 };
-pub use run::{Elected, agree, agreed, backlog, elect, electing, leaders, logs_agree, undisturbed};
+pub use run::{Elected, agree, agreed, elect, electing, leaders, logs_agree, undisturbed};
 pub use script::{Script, UNDECIDED, committed_somewhere, in_term, last_entry_after, latest_term, stands};
 pub use setup::Setup;
 pub use storekit::{

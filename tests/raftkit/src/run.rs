@@ -29,7 +29,7 @@ pub fn leaders<N: Node + Inspect>(view: &View<'_>) -> Vec<Elected> {
 }
 
 /// The number of entries that some server may still have to catch up with.
-pub fn backlog<N: Node + Inspect>(view: &View<'_>) -> u64 {
+pub(crate) fn backlog<N: Node + Inspect>(view: &View<'_>) -> u64 {
     let longest = view.nodes::<N>().map(|(_, node)| node.last_index()).max().unwrap_or(0);
     let applied = view.nodes::<N>().map(|(_, node)| node.last_applied()).min().unwrap_or(0);
     longest.saturating_sub(applied)

@@ -101,11 +101,8 @@ impl<D: Design + Default> Setup<D> {
     /// When a node cannot be started.
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
         let group = &self.group;
-        let start = search
-            .rules(group.rules())
-            .lend_timers(disturbs::<D::Server>)
-            .skip_ticks()
-            .start(&self.system)?;
+        let start = search.rules(group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)?;
+        search.skip_ticks().give_up_when(&start, self.stuck());
 
         let persistence = vec![durable_state_is_current(group), snapshot_is_persisted(group)];
         let invariants = [group.invariants(), group.membership_invariants(), persistence].concat();
@@ -120,10 +117,21 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// As [`start`](Self::start).
     pub fn run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
-        let settings = settings.give_up_when_stalled(backlog::<D::Server>);
+        let settings = self.giving_up(settings);
         let run = test.rules(self.group.rules()).start(&self.system, settings)?;
         run.inspect(|view| self.check_beginning(view))?;
         Ok(run)
+    }
+
+    /// Makes the waits of a run end early if it stalls.
+    #[must_use]
+    pub fn giving_up(&self, settings: Settings) -> Settings {
+        settings.give_up_when_stalled(backlog::<D::Server>).give_up_when(self.stuck())
+    }
+
+    fn stuck(&self) -> Predicate {
+        let group = self.group.clone();
+        Predicate::holds("the servers are stuck", move |view| group.is_stuck(view))
     }
 
     /// Returns the first function that is not written yet: a node that neither sends a message nor sets a timer never

@@ -26,7 +26,7 @@ fn agreement(follower: &dyn Inspect, leader: &Change<'_>) -> u64 {
 pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
-    let (term, fields) = (after.current_term(), servers.fields(number)?);
+    let (term, fields) = (after.current_term(), servers.new_fields(number)?);
     let earlier = servers.path.after(number - 1).any_node(server)?.value();
     let (follower, believed) =
         servers.addresses.iter().filter(|other| **other != server).find_map(|other| {

@@ -7,6 +7,7 @@ mod campaigns;
 mod catch_up;
 mod clients;
 mod commits;
+mod dialogue;
 mod elections;
 mod kinds;
 mod logs;
@@ -119,6 +120,12 @@ impl<'a> Servers<'_, 'a> {
     /// The fields of an event's node after it.
     fn fields(&self, number: usize) -> Option<Value> {
         Some(self.path.after(number).any_node(self.path.event(number).node())?.value())
+    }
+
+    /// The same, if the event has changed a server. Most events of a run do not, and bytes are cheaper than fields.
+    fn new_fields(&self, number: usize) -> Option<Value> {
+        let bytes = |at: usize| (self.look)(self.path.after(at), self.path.event(number).node())?.bytes();
+        (bytes(number - 1) != bytes(number)).then(|| self.fields(number))?
     }
 
     /// The sender's term, if an event's message is a request of a leader: one that would bring a new server into that term.

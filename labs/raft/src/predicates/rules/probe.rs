@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Envelope, Payload, PendingTimer, Value};
+use framework::testing::{Effect, Envelope, Payload, PendingTimer, Value, encode};
 use framework::{Address, Context, Node};
 
 use crate::inspect::Inspect;
@@ -19,6 +19,8 @@ pub(super) trait Server: Inspect {
     fn copy(&self) -> Box<dyn Server>;
 
     fn fields(&self) -> Value;
+
+    fn bytes(&self) -> Option<Vec<u8>>;
 
     /// Handles a message, or a timer if there is no sender. `None` if the payload is neither.
     fn step(
@@ -45,6 +47,10 @@ impl<N: Node + Inspect> Server for N {
 
     fn fields(&self) -> Value {
         Value::of(self)
+    }
+
+    fn bytes(&self) -> Option<Vec<u8>> {
+        encode(self).ok()
     }
 
     fn step(

@@ -92,7 +92,7 @@ pub(super) fn conflicting_tail_goes(servers: &Servers<'_, '_>, number: usize) ->
 /// Only for designs that are seen to keep their sessions in an `AmoApplication`.
 pub(super) fn sessions_stay(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (path, server) = (servers.path, servers.path.event(number).node());
-    let (fields, mut judged) = (servers.fields(number)?, Vec::new());
+    let (fields, mut judged) = (servers.new_fields(number)?, Vec::new());
     let (index, client) = (1..).zip(applied(servers, number)?).find_map(|(index, entry)| {
         let EntryKind::Command(command) = entry.kind else { return None };
         if matches!(command.command, KvCommand::Get { .. }) || judged.contains(&command.client) {
