@@ -254,10 +254,15 @@ pub(crate) fn back_over_conflicts<D: Design + Default>(test: &mut RunTest) -> Re
     for client in 3..=usize::from(CONFLICTS) + 2 {
         talk.send(client, append("-"))?;
     }
-    talk.run.run_for(secs(5))?;
-    let longest = talk.run.inspect(|view| {
-        view.nodes::<D::Server>().filter(|(a, _)| *a == first.leader).map(|(_, n)| n.last_index()).max()
-    });
+    // No longer than necessary: a leader may append each retry.
+    let mut longest = None;
+    for _ in 0..20 {
+        talk.run.run_for(Duration::from_millis(250))?;
+        longest = talk.run.inspect(|view| view.node::<D::Server>(first.leader).map(Inspect::last_index));
+        if longest > Some(u64::from(CONFLICTS)) {
+            break;
+        }
+    }
     check!(
         longest >= Some(u64::from(CONFLICTS)),
         "{} leads the servers that it reaches, and {CONFLICTS} clients sent it commands, but its log ends at {longest:?}",

@@ -1,6 +1,7 @@
 //! Chooses the part of a failed run that becomes a trace file, and saves it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use framework::Address;
 use framework::testing::Envelope;
@@ -25,6 +26,8 @@ const REACH_MAX: usize = 3_000;
 pub(crate) const REPEATED_MAX: usize = 20_000;
 /// The number of first events of a longer run that the rules judge.
 pub(crate) const JUDGED_MAX: usize = 4_000;
+/// The time for which the rules judge a stall, after its saved steps.
+const STALL_JUDGED: Duration = Duration::from_secs(2);
 
 /// The client whose wait has failed a run, and the number of events to save so that the steps begin with that wait. If the test has
 /// changed the network or the nodes since, they begin there.
@@ -68,14 +71,18 @@ pub(crate) fn save_end(
     let mut steps = STEPS_MAX;
     let Context { rules, supervision, .. } = &test.context;
     let is_violation = !matches!(verdict, Verdict::BudgetSpent(_));
-    let unseen = &trace.events[..trace.events.len().saturating_sub(if is_violation { STEPS_MAX } else { 0 })];
+    let judged = match wait {
+        _ if is_violation => trace.events.len().saturating_sub(STEPS_MAX),
+        Some((_, end)) => trace.events.len().min(soon_after(run, end)),
+        None => trace.events.len(),
+    };
     let inquiry = Inquiry {
         rules,
         symptom: Some(symptom(&failure.cause, failure.detector.as_deref().unwrap_or_default())),
         stage_start: last_note(run).map_or(0, |note| note.after_events as usize),
         supervision,
     };
-    let breaches = inquiry.breaches(trace.start.clone(), unseen);
+    let breaches = inquiry.breaches(trace.start.clone(), &trace.events[..judged]);
     match (breaches.cause(), wait) {
         (Some(wrong), _) if is_violation => {
             steps = Some(trace.events.len() - wrong.event + STEPS_MIN)
@@ -94,6 +101,12 @@ pub(crate) fn save_end(
     }
     failure.breaches = (!is_violation && !rules.is_empty()).then_some(breaches);
     save_steps(failure, (&test.context, run), settings, (verdict, trace), steps)
+}
+
+/// The number of events until a few timeouts after the first `count`. The rest of a stall only repeats them.
+fn soon_after(run: &runner::Trace, count: usize) -> usize {
+    let since = run.events().take(count).last().map_or(Duration::ZERO, |timed| timed.at);
+    run.events().take_while(|timed| timed.at <= since + STALL_JUDGED).count()
 }
 
 /// Saves a trace with its last `steps` events as steps.
@@ -169,8 +182,6 @@ pub(crate) fn last_note(trace: &runner::Trace) -> Option<&runner::Note> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use framework::testing::{Delivery, System};
     use framework::{Context, Node};
     use search::record::{Asked, Recorder};

@@ -54,3 +54,60 @@ fn count_down(start: &State, node: Address, delivery: &Delivery) -> Option<Count
     }
     None
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use framework::testing::System;
+    use framework::{Context, Node};
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+
+    /// Sends its count at every `period`th tick.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Ticker {
+        count: u32,
+        period: u32,
+    }
+
+    impl Node for Ticker {
+        type Message = u32;
+        type Timer = ();
+
+        fn init(&mut self, ctx: &mut Context<u32, ()>) {
+            ctx.set_timer((), Duration::from_millis(10));
+        }
+
+        fn on_message(&mut self, _: Address, _: u32, _: &mut Context<u32, ()>) {}
+
+        fn on_timer(&mut self, (): (), ctx: &mut Context<u32, ()>) {
+            self.init(ctx);
+            self.count += 1;
+            if self.count.is_multiple_of(self.period) {
+                ctx.send(Address::server(1), self.count);
+            }
+        }
+    }
+
+    /// The counts of the nodes in each later start.
+    fn counts(periods: [u32; 2]) -> Vec<Vec<u32>> {
+        let mut system = System::new();
+        for (number, period) in (1..).zip(periods) {
+            system.add(Address::server(number), Ticker { count: 0, period }).unwrap();
+        }
+        let starts = skipped(&State::initial(&system).unwrap(), &Delivery::default());
+        starts
+            .iter()
+            .map(|later| later.state.view().nodes::<Ticker>().map(|(_, node)| node.count).collect())
+            .collect()
+    }
+
+    #[test]
+    fn only_the_ticks_of_a_countdown_are_skipped() {
+        assert_eq!(counts([10, 19]), [[9, 18], [19, 18]]);
+        assert_eq!(counts([u32::MAX, 3]), [[0, 2], [0, 5]]);
+        assert!(counts([1, 2]).is_empty());
+    }
+}

@@ -9,4 +9,5 @@ mod predicates;
 mod published;
 mod reference;
 mod support;
+mod unfinished;
 mod variants;
