@@ -3,10 +3,10 @@
 
 use clientserver::{append_same_key_workload, appends_linearizable};
 use framework::testing::predicate::{client_done, client_has_results, clients_done};
-use framework::testing::{Outcome, Predicate};
+use framework::testing::{Outcome, Predicate, StepPredicate};
 use framework::{Address, Node};
 use raft::predicates::{committed, has_command, leads};
-use raft::{AdminResponse, Configuration, Inspect, Options, Reconfigurable};
+use raft::{AdminResponse, Configuration, Inspect, Options, Reconfigurable, Role};
 use raftkit::{
     A1, A2, C1, C2, S1, S2, S3, S4, S5, S6, Script, Setup, about, all_have, appends, crash_and_restart,
     follows, has, has_learner, has_log_of, is_committed, joint, knows, latest_term, none_has, only, settled,
@@ -237,13 +237,27 @@ fn after_compaction<N: Node + Inspect>(
     from: &Reached,
 ) -> Result<Reached, Failed> {
     let stage = script.stage(name, only(nodes, &[S1, A1]), latest_term::<N>(&from.view()));
-    match stage.perhaps(goal.clone()).from(from)? {
+    match stage.step_invariant(leaders_keep_a_configuration::<N>()).perhaps(goal.clone()).from(from)? {
         Some(reached) => Ok(reached),
         None => {
             let nodes = [nodes, &[C2]].concat();
             script.reach(&format!("{name}, after further commands"), only(&nodes, &[S1, A1, C2]), goal, from)
         }
     }
+}
+
+/// A leader that forgets its configuration repeats the change forever, and the search for the snapshot would spend its whole budget.
+fn leaders_keep_a_configuration<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::for_each("compaction keeps the configuration", |server, before: &N, after: &N, _| {
+        let has_compacted = after.role() == Role::Leader && after.first_index() > before.first_index();
+        match (before.configuration(), after.configuration()) {
+            (Some(lost), None) if has_compacted => {
+                Outcome::fails(format!("{server} used {lost}, and has no configuration after its snapshot"))
+                    .blaming(server, "log")
+            }
+            _ => Outcome::holds(),
+        }
+    })
 }
 
 fn is_down(server: Address) -> Predicate {

@@ -58,8 +58,10 @@ fn stays_behind<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<
 
 /// Only requests of leaders are judged: a server may ignore candidates, and pre-votes change no term.
 pub(super) fn later_terms_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let (.., breach) = stays_behind(servers, number)?;
-    servers.leader_term(number).map(|_| breach)
+    let (Change { before, after, .. }, sender, breach) = stays_behind(servers, number)?;
+    // With this bug, no new server may adopt the term either, which is how a request is otherwise recognized.
+    let takes_entries = after.last_index() > before.last_index() && sender.state?.role() == Role::Leader;
+    (takes_entries || servers.leader_term(number).is_some()).then_some(breach)
 }
 
 /// The same for answers to leaders and candidates.
