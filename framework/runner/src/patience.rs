@@ -10,6 +10,7 @@ use std::time::Duration;
 use framework::testing::{PendingTimer, Predicate, View};
 
 use crate::failure::FailureKind;
+use crate::settings::Backlog;
 use crate::world::World;
 
 /// The time between two looks at a run.
@@ -25,9 +26,6 @@ const ROUNDS_TO_ASK: u64 = 4;
 const LOSSY_FACTOR: u64 = 4;
 /// The number of pending timers that a node without work may have, for each second of the longest. Heartbeats set a fifth of that at most.
 const TIMERS_PER_SECOND: u64 = 200;
-
-/// Returns the number of log entries that some server may have to catch up with.
-pub(crate) type Backlog = fn(&View<'_>) -> u64;
 
 /// The time during a wait in which no client has got a response.
 #[derive(Debug)]

@@ -5,9 +5,11 @@ use std::time::Duration;
 use framework::testing::{Predicate, StepPredicate, View};
 
 use crate::network::Network;
-use crate::patience::Backlog;
 use crate::running::Observer;
 use crate::schedule::Schedule;
+
+/// Returns the number of log entries that some server may have to catch up with.
+pub(crate) type Backlog = fn(&View<'_>) -> u64;
 
 /// The way in which time passes in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use framework::testing::guard::{self, Panic};
 
 use crate::chance::nanos;
 use crate::memo::Memo;
-use crate::patience::{self, Backlog, Stall};
-use crate::settings::Settings;
+use crate::patience::{self, Stall};
+use crate::settings::{Backlog, Settings};
 use crate::world::{Parcel, World};
 
 /// The reason why time stopped.

@@ -65,6 +65,9 @@ fn causes_of(property: &str) -> Option<&'static [Kind]> {
         | "commit_index never decreases"
         | "last_applied never decreases"
         | "a message from the leader postpones the election" => &[],
+        "a vote goes to a server that has reached its term" => &[Vote, Delay, Victory],
+        "a new term is one's own election or another server's term"
+        | "a message of an earlier term changes no term and no role" => &[Campaign],
         "leaders were candidates" => &[Victory],
         "election safety"
         | "a leader has the votes of a majority"

@@ -227,7 +227,6 @@ impl<N: Node + Inspect> Group<N> {
             (Victory, rule("a later term makes a follower", terms::later_terms_demote)),
             (Campaign, rule("a candidate follows the leader of its term", terms::candidates_give_way)),
             (Campaign, rule("stale leaders change nothing", terms::stale_leaders_are_ignored)),
-            (Vote, steps(p::one_vote_a_term::<N>())),
             // Shown as "votes go only to candidates in the voter's term".
             (Vote, rule("a vote is for a candidate of its term", elections::vote_is_of_term)),
             (Restriction, rule("election restriction", elections::vote_is_up_to_date)),
@@ -249,6 +248,7 @@ impl<N: Node + Inspect> Group<N> {
             (Victory, rule("only votes are counted", elections::counts_only_votes)),
             // Shown as "a leader received a majority of votes".
             (Victory, rule("a leader was elected", elections::leader_was_elected)),
+            (Vote, steps(p::one_vote_a_term::<N>())),
             (Restart, restarts::persists_before_sending(self).about("persist")),
             (Restart, restarts::crash_loses_nothing(self).about("persist recover")),
             // The following rules trust the term of a snapshot.
