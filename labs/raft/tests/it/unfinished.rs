@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clientserver::{KvStore, different_keys_infinite_workload};
 use framework::testing::System;
+use framework::testing::predicate::{Bearing, Symptom};
 use framework::{Address, Node};
 use raft::predicates::Group;
 use raft::{
@@ -164,5 +165,28 @@ fn no_correct_design_is_ever_stuck() {
         for variant in ALL.into_iter().chain(TIMED).map(|(_, variant)| variant).chain(QUIRKY) {
             assert!(!gets_stuck(&variant, snapshot_every, seed), "seed {seed}: {variant:?}");
         }
+    }
+}
+
+#[test]
+fn elections_alone_need_no_working_log() {
+    for method in ["last_index", "commit_index", "last_applied"] {
+        let mut system = System::new();
+        add_servers(&mut system, &Without(method), 3, 3, &Options { noop: true, ..Options::default() })
+            .unwrap();
+        let mut run = Run::new(&system, Settings::simulated(1)).unwrap();
+        run.run_for(Duration::from_secs(1)).unwrap();
+
+        let group = Group::<Forgetful>::of(&system);
+        assert!(!run.inspect(|view| group.is_stuck(view)), "{method}");
+
+        let mut rules = group.rules();
+        rules.retain(|rule| rule.bearing(Symptom::Stall) == Bearing::Likely);
+        let events: Vec<_> = run.trace().events().map(|timed| timed.event.clone()).collect();
+        let supervision = search::Settings::default().supervision;
+        assert_eq!(
+            replayer::first_wrong_step(State::initial(&system).unwrap(), &events, &rules, supervision),
+            None
+        );
     }
 }

@@ -10,7 +10,7 @@ use crate::predicates::{has_entry, term_at};
 
 /// Blames the leader's step on a reply of a follower that will never get its next entry.
 pub(super) fn logs_are_repaired(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let reply = servers.sender(number)?;
+    let reply = servers.sender(number).filter(|_| servers.has_clients())?;
     let (leader, follower) = (reply.envelope.to, reply.address);
     let (leading, following) = in_one_term(servers, number, leader, follower)?;
 
@@ -35,7 +35,7 @@ pub(super) fn logs_are_repaired(servers: &Servers<'_, '_>, number: usize) -> Opt
 
 /// Blames a follower's step on a message of its leader, if it has the whole log and will never know how much is committed.
 pub(super) fn commits_are_learned(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let request = servers.sender(number)?;
+    let request = servers.sender(number).filter(|_| servers.has_clients())?;
     let (leader, follower) = (request.address, request.envelope.to);
     let (leading, following) = in_one_term(servers, number, leader, follower)?;
 

@@ -26,6 +26,9 @@ fn agreement(follower: &dyn Inspect, leader: &Change<'_>) -> u64 {
 pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
+    if after.last_index() == 0 && !servers.has_clients() {
+        return None;
+    }
     let (term, fields) = (after.current_term(), servers.new_fields(number)?);
     let earlier = servers.path.after(number - 1).any_node(server)?.value();
     let (follower, believed) =

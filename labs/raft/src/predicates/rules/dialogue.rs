@@ -72,8 +72,9 @@ impl<N: Node + Inspect> Group<N> {
         let lags = |(server, node): &(Address, &dyn Server)| {
             super::is_voter(configuration, *server) && node.last_applied() < owed(leader)
         };
-        // Copies always take the first option of a choice.
+        // Copies always take the first option of a choice. Part 2 has no clients, and needs no commits.
         let is_judged = !N::CHOOSES
+            && view.workers().next().is_some()
             && side.iter().any(lags)
             && is_quorum(configuration, |voter| side.iter().any(|(server, _)| *server == voter));
 

@@ -75,6 +75,11 @@ impl<'a> Servers<'_, 'a> {
         Some((self.look)(self.path.after(number), server)?)
     }
 
+    /// Whether the system has clients. Without any, it may be one of part 2, whose solutions need not have working logs.
+    fn has_clients(&self) -> bool {
+        self.path.after(self.path.last()).workers().next().is_some()
+    }
+
     /// The states that all servers have had up to an event, the latest first.
     fn past(&self, number: usize) -> impl Iterator<Item = &'a dyn Inspect> {
         (1..=number).rev().filter_map(|number| self.at(number, self.path.event(number).node()))

@@ -73,7 +73,7 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
     let (term, index) = (after.current_term(), after.last_index());
-    if index <= after.commit_index() || term_at(after, index) != Some(term) {
+    if !servers.has_clients() || index <= after.commit_index() || term_at(after, index) != Some(term) {
         return None;
     }
     let acknowledges = |sender: &Sender<'_>| {
@@ -101,7 +101,7 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
 }
 
 pub(super) fn commits_are_applied(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Change { server, after, .. } = servers.change(number)?;
+    let Change { server, after, .. } = servers.change(number).filter(|_| servers.has_clients())?;
     let (index, applied) = (after.commit_index(), after.last_applied());
     servers.never(number, &|later, _| later.last_applied() >= index || later.last_applied() > applied).then(
         || {

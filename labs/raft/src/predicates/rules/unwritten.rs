@@ -119,10 +119,10 @@ const OF_LOGS: [Method; 7] = [
 ];
 
 pub(super) fn inspect_is_written(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    // Part 1 has one server and needs none of the methods; part 2 has no clients.
-    let step = servers.change(number).filter(|_| servers.addresses.len() > 1)?;
-    let has_clients = servers.path.after(number).workers().next().is_some();
-    let methods = OF_ELECTIONS.iter().chain(OF_LOGS.iter().filter(|_| has_clients));
+    // Part 1 has one server and needs neither terms nor any of the methods.
+    let step =
+        servers.change(number).filter(|step| servers.addresses.len() > 1 || step.after.current_term() > 0)?;
+    let methods = OF_ELECTIONS.iter().chain(OF_LOGS.iter().filter(|_| servers.has_clients()));
 
     let mut unwritten = methods.filter_map(|method| Some((method, method.contradiction(servers, &step)?)));
     let (Method { name, default, .. }, contradiction) = unwritten.next()?;
