@@ -55,11 +55,13 @@ fn run(cargo: &mut Command) -> Result<Output, Problem> {
 pub fn announce(cargo: &Command, what: &str) -> Option<Reminder> {
     // Otherwise cargo shows its own progress.
     let is_quiet = cargo.get_args().any(|word| word == "--quiet");
+    // Cargo's own setting, with which a user asks for silence.
+    let is_muted = env::var_os("CARGO_TERM_QUIET").is_some_and(|value| value == "true");
     let line = format!("compiling {what} ...\n");
     let say = move |_| {
         let _nobody_reads = io::stderr().write_all(line.as_bytes());
     };
-    (is_quiet && IS_AWAITED.get()).then(|| Reminder::start([PATIENCE], say))
+    (is_quiet && !is_muted && IS_AWAITED.get()).then(|| Reminder::start([PATIENCE], say))
 }
 
 /// Stops announcing the builds of this thread, because another one owns the screen.
