@@ -73,7 +73,7 @@ pub(crate) fn save_end(
     let is_violation = !matches!(verdict, Verdict::BudgetSpent(_));
     let judged = match wait {
         _ if is_violation => trace.events.len().saturating_sub(STEPS_MAX),
-        Some((_, end)) => trace.events.len().min(soon_after(run, end)),
+        Some((_, end)) => trace.events.len().min(soon_after(run, end).max(JUDGED_MAX)),
         None => trace.events.len(),
     };
     let inquiry = Inquiry {
