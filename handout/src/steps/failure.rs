@@ -13,7 +13,7 @@ const ERROR: &str = "error: ";
 /// The first test of a suite that does not pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FirstFailure {
-    /// There is none: a page's last steps may be optional.
+    /// All tests pass: a page's last steps may be optional.
     None,
     /// The test, and the sentence of its error. A header has a piece of that.
     In { test: String, says: String },

@@ -120,7 +120,7 @@ impl<'a> Inquiry<'a> {
         breaches
     }
 
-    /// How likely the breach of a rule is to be the cause.
+    /// Returns how likely the breach of a rule is to be the cause.
     pub fn bearing(&self, rule: &Rule) -> Bearing {
         match self.symptom {
             None => Bearing::Likely,

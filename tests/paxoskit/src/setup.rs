@@ -200,7 +200,9 @@ pub fn agree<D: Design>(
                     Some((other, _)) => format!(
                         "{other} knows that slot {slot} is chosen, and {server} has not learned it: its slot is {status:?}"
                     ),
-                    None => format!("slot {slot} of {server} is {status:?}, and nobody takes it as chosen"),
+                    None => {
+                        format!("slot {slot} of {server} is {status:?}, and no server knows it is chosen")
+                    }
                 });
             }
         }

@@ -53,7 +53,7 @@ pub(crate) fn seek(
 
 /// The result of a [`glance`].
 pub(crate) enum Glance {
-    /// What the whole search would have found.
+    /// The result that the whole search would have had.
     Found(Report),
     /// The goal was missed, and a fair run got stuck.
     Stuck(Report),

@@ -1,4 +1,4 @@
-//! Tells somebody who waits that the work goes on.
+//! Reports that a slow task is still running.
 
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};

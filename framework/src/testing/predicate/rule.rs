@@ -114,7 +114,7 @@ pub enum Symptom<'a> {
     Other,
 }
 
-/// How likely the breach of a rule is to be the cause of a [`Symptom`]. The earliest of the likeliest breaches is reported.
+/// The likelihood that the breach of a rule has caused a [`Symptom`]. The earliest of the likeliest breaches is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bearing {
     /// It cannot lead there.
@@ -188,7 +188,7 @@ impl Rule {
         Self { bearing: Arc::new(bearing), ..self }
     }
 
-    /// How likely a breach is to be the cause of a failure.
+    /// Returns how likely a breach is to be the cause of a failure.
     pub fn bearing(&self, symptom: Symptom<'_>) -> Bearing {
         (self.bearing)(symptom)
     }

@@ -33,12 +33,12 @@ fn standstill<N: Node + Inspect>(view: &View<'_>) -> String {
 
     let missing = if let Some(server) = those(&|node| node.status(slot) == SlotStatus::Chosen).first() {
         format!(
-            "{server} takes slot {slot} as chosen, and nobody has executed it, says `Inspect::last_executed`"
+            "{server} takes slot {slot} as chosen, and no server has executed it, says `Inspect::last_executed`"
         )
     } else if count > 1 && accepted.len() == count {
-        format!("slot {slot} is accepted by all {count} servers, and nobody takes it as chosen")
+        format!("slot {slot} is accepted by all {count} servers, and no server knows it is chosen")
     } else if !accepted.is_empty() {
-        format!("slot {slot} is accepted by {}, and nobody takes it as chosen", names(&accepted))
+        format!("slot {slot} is accepted by {}, and no server knows it is chosen", names(&accepted))
     } else if let Some(server) = those(&|node| node.last_non_empty() > slot).first() {
         format!("slot {slot} is empty at every server, and {server} has a later one")
     } else {

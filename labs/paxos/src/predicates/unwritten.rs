@@ -18,7 +18,7 @@ struct Method {
     is_written: fn(&dyn Inspect) -> bool,
     /// Whether the server's other answers rule the constant out.
     is_due: fn(&dyn Inspect) -> bool,
-    /// What the server has done then.
+    /// The server's action that rules it out, in words.
     deed: &'static str,
 }
 

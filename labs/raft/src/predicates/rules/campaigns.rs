@@ -182,7 +182,7 @@ pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Opti
     (timers.is_empty() && receivers == [sender.address]).then(|| Breach::at(heard, reason))
 }
 
-/// Blames a leader's message that adds an election timer, if an earlier one starts an election all the same.
+/// Blames a leader's message that adds an election timer, if an earlier one starts an election anyway.
 pub(super) fn old_timers_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let path = servers.path;
     let Event::Fire { timer, .. } = path.event(number) else { return None };

@@ -10,14 +10,14 @@ use self::Kind::{
     Snapshot, Victory, Vote,
 };
 
-/// What the breach of a rule gets wrong.
+/// The part of the protocol that a rule is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// The server's term or vote.
     Vote,
     /// The comparison of logs in an election.
     Restriction,
-    /// Who is candidate or leader in a term.
+    /// The role of a server in a term.
     Victory,
     /// The entries in a log.
     Append,
@@ -25,7 +25,7 @@ pub(super) enum Kind {
     Count,
     /// The commit of an entry of an earlier term.
     OldTerm,
-    /// What a server takes as committed without counting.
+    /// A commit index that a server learns from another.
     Learn,
     /// The store.
     Apply,

@@ -17,7 +17,7 @@ struct Method {
     is_default: fn(&dyn Inspect) -> bool,
     /// The usual names of its field.
     fields: &'static [&'static str],
-    /// What a server does that contradicts the default, and whether a step shows that.
+    /// An action of a server that contradicts the default, and whether a step shows that.
     deed: &'static str,
     shows_deed: fn(&Servers<'_, '_>, &Change<'_>) -> bool,
 }
