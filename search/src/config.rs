@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use framework::Address;
-use framework::testing::{Outcome, Predicate, StepPredicate, View, guard};
+use framework::testing::{Outcome, Predicate, StepPredicate, Tracker, View, guard};
 
 use crate::model::deadlock::PartialEnds;
 use crate::model::ignored::Ignored;
@@ -24,6 +24,7 @@ pub(crate) struct Config {
     pub(crate) partial_ends: PartialEnds,
     /// Receives the reason why a reduced search has failed its final check.
     pub(crate) flaw: Arc<OnceLock<&'static str>>,
+    pub(crate) tracker: Option<Arc<dyn Tracker>>,
 }
 
 impl Config {
@@ -53,6 +54,7 @@ impl Config {
             assumptions: assumptions.to_vec(),
             partial_ends: PartialEnds::default(),
             flaw: Arc::default(),
+            tracker: None,
             settings,
         }
     }
@@ -60,6 +62,14 @@ impl Config {
     /// Returns a copy with other settings. They must keep the prunes of the assumptions.
     pub(crate) fn with(&self, settings: Settings) -> Self {
         Self { settings, ..self.clone() }
+    }
+
+    /// Shows the tracker a node whose invariants have just held.
+    pub(crate) fn track(&self, view: &View<'_>, node: Address) {
+        if let Some(tracker) = &self.tracker {
+            // It decides no verdict, not even by a panic.
+            let _panic = guard::catch(|| tracker.observe(view, node));
+        }
     }
 
     /// Returns the name of the first assumption that a state violates. One that panics is reported where prunes are evaluated.

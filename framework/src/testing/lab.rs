@@ -1,6 +1,7 @@
 //! The interface of a lab to the `lab` command: the systems it can build, and the properties to check in them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +12,7 @@ use crate::model::system::System;
 use crate::payload::Payload;
 use crate::testing::guidance::Guidance;
 use crate::testing::predicate::{Outcome, Predicate, Rule, StepPredicate};
+use crate::testing::tracker::Tracker;
 use crate::value::Value;
 
 /// An option of one lab, in addition to those that all labs have, such as `--pings`.
@@ -73,8 +75,13 @@ impl LabOptions {
     /// When it does not parse; the message names the option and the text.
     pub fn own<T: std::str::FromStr>(&self, name: &str) -> Result<T, String> {
         let text = self.own.get(name).ok_or_else(|| format!("the lab has no option `--{name}`"))?;
-        text.parse()
-            .map_err(|_| format!("`--{name} {text}` is not a {}", crate::encoding::short_type_name::<T>()))
+        text.parse().map_err(|_| match crate::encoding::short_type_name::<T>() {
+            "bool" => format!("`--{name} {text}` is neither `true` nor `false`"),
+            "u8" | "u16" | "u32" | "u64" | "usize" => {
+                format!("`--{name} {text}` is not a whole number, or is out of range")
+            }
+            other => format!("`--{name} {text}` is not a {other}"),
+        })
     }
 
     /// The commands of the workload, split at commas. A comma that belongs to a command is written `\\,`.
@@ -188,6 +195,20 @@ pub trait Lab: Send + Sync {
     fn preset(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
         let _ = given;
         Vec::new()
+    }
+
+    /// The options and values of a search that `--strategy bfs` can finish, if the preset's system is too large for that to get anywhere.
+    #[doc(hidden)]
+    fn small_system(&self, given: &LabOptions) -> &'static [(&'static str, Option<&'static str>)] {
+        let _ = given;
+        &[]
+    }
+
+    /// A new tracker for a search with these options, if its report should say how far it got.
+    #[doc(hidden)]
+    fn tracker(&self, options: &LabOptions) -> Option<Arc<dyn Tracker>> {
+        let _ = options;
+        None
     }
 
     /// The default of `--workload`, if the lab has commands. `cargo lab doctor` repeats it.

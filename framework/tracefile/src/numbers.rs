@@ -2,17 +2,37 @@
 
 use std::time::Duration;
 
-/// Parses a number of at least one; underscores may separate digits.
+/// Parses a whole number of at least one, such as `200000`, `200_000`, `200,000`, `200k`, `1.5M` or `2e5`.
 ///
 /// # Errors
 ///
 /// The text is not such a number.
 pub fn count(text: &str) -> Result<u64, String> {
-    let digits: String = text.chars().filter(|c| *c != '_').collect();
-    match digits.parse() {
-        Ok(0) | Err(_) => Err(format!("`{text}` is not a number of 1 or more")),
-        Ok(number) => Ok(number),
+    match whole_number(&text.replace('_', "").to_ascii_lowercase()) {
+        Some(0) | None => Err(format!("`{text}` is not a number of 1 or more, such as `5`, `200k` or `3M`")),
+        Some(number) => Ok(number),
     }
+}
+
+fn whole_number(text: &str) -> Option<u64> {
+    let (number, suffix) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+    let exponent: u32 = match suffix {
+        "" => 0,
+        "k" => 3,
+        "m" => 6,
+        "g" | "b" => 9,
+        _ => suffix.strip_prefix('e')?.parse().ok()?,
+    };
+
+    // In `1,5M`, the comma is a decimal one.
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    if whole.split(',').skip(1).any(|group| group.len() != 3 || !suffix.is_empty()) {
+        return None;
+    }
+
+    let digits: u64 = format!("{}{fraction}", whole.replace(',', "")).parse().ok()?;
+    let zeros = exponent.checked_sub(fraction.len().try_into().ok()?)?;
+    digits.checked_mul(10_u64.checked_pow(zeros)?)
 }
 
 /// A whole number with commas: `16,777,216`.
@@ -68,9 +88,11 @@ mod tests {
 
     #[test]
     fn counts_are_positive() {
-        assert_eq!(count("1_000_000"), Ok(1_000_000));
-        for text in ["", "0", "-1", "many", "1.5"] {
-            assert_eq!(count(text), Err(format!("`{text}` is not a number of 1 or more")));
+        for text in ["1500000", "1_500_000", "1,500,000", "1500k", "1.5M", "1.5m", "15e5", "0.0015G"] {
+            assert_eq!(count(text), Ok(1_500_000), "{text}");
+        }
+        for text in ["", "0", "-1", "many", "1.5", "1.000", "1,5", "1,500M", "k", "1e30", "0k", "5ms"] {
+            assert!(count(text).unwrap_err().starts_with(&format!("`{text}` is not a number of 1 or more")));
         }
     }
 

@@ -161,9 +161,11 @@ impl Query {
         }
         let auto = auto.filter(|_| !self.strict || self.required.is_empty());
 
-        let pass = match self.goals().next() {
-            Some(_) => "count the limit as a pass once every goal is reached",
-            None => "count the limit as a pass",
+        let pass = match (syntax, self.goals().next()) {
+            (Syntax::Flags, Some(_)) => "exit with 0 at this limit if every goal is reached",
+            (Syntax::Flags, None) => "exit with 0 at this limit",
+            (Syntax::Methods, Some(_)) => "count the limit as a pass once every goal is reached",
+            (Syntax::Methods, None) => "count the limit as a pass",
         };
         if budget == Budget::Memory {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));

@@ -31,7 +31,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, Mutex};
 
-use framework::testing::{Guidance, Predicate, Requirements, Scenario};
+use framework::testing::{Guidance, Predicate, Requirements, Scenario, Tracker};
 
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
@@ -74,6 +74,16 @@ impl Strategy {
         }
     }
 
+    /// Returns the other names by which it can be chosen. Random walks are DSLabs' random depth-first search.
+    #[doc(hidden)]
+    pub fn aliases(self) -> &'static [&'static str] {
+        match self {
+            Self::Bfs => &["breadth-first"],
+            Self::Random => &["dfs", "random-dfs", "depth-first"],
+            Self::Guided | Self::Auto => &[],
+        }
+    }
+
     /// Returns whether it samples executions, so that finding nothing proves nothing.
     pub fn samples(self) -> bool {
         self != Self::Bfs
@@ -90,7 +100,8 @@ impl FromStr for Strategy {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        Self::ALL.iter().copied().find(|strategy| strategy.name() == name).ok_or_else(|| {
+        let is_named = |strategy: &Self| strategy.name() == name || strategy.aliases().contains(&name);
+        Self::ALL.iter().copied().find(is_named).ok_or_else(|| {
             let names: Vec<&str> = Self::ALL.iter().map(|strategy| strategy.name()).collect();
             format!("unknown strategy `{name}`; expected one of {}", names.join(", "))
         })
@@ -178,6 +189,9 @@ pub struct Query {
     /// Receives a few words on the search that is running, for a callback that shows its progress.
     #[doc(hidden)]
     pub running: Option<Arc<Mutex<String>>>,
+    /// Sees the nodes of the states that this process checks.
+    #[doc(hidden)]
+    pub tracker: Option<Arc<dyn Tracker>>,
 }
 
 impl Query {

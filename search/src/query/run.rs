@@ -217,7 +217,8 @@ impl Run<'_> {
                 Some(Ok(lazy)) => lazy,
                 Some(Err(fault)) => return Verdict::from(fault.clone()).into(),
             };
-            let config = Config::new(settings, starts, &self.query.assumptions);
+            let mut config = Config::new(settings, starts, &self.query.assumptions);
+            config.tracker.clone_from(&self.query.tracker);
             let searched = search(starts, Config { ignored: self.query.ignored().clone(), ..config.clone() });
             warnings.collect(self.query, &starts[0], &config);
             match searched {

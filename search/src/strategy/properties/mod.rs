@@ -158,7 +158,7 @@ impl<'s> Properties<'s> {
                 answer.unwrap_or(true)
             })
         };
-        let node_matters = (0..nodes).map(|i| about(false, i, i)).collect();
+        let node_matters = (0..nodes).map(|i| about(false, i, i) || settings.tracker.is_some()).collect();
         let pair_matters: Vec<bool> = (0..nodes * nodes)
             .map(|pair| pair / nodes < pair % nodes && about(true, pair / nodes, pair % nodes))
             .collect();
@@ -748,6 +748,10 @@ fn parts_hold(
         if outcome.is_some_and(|outcome| !outcome.is_ok()) {
             return Ok(false);
         }
+    }
+
+    if second.is_none() {
+        properties.settings.track(&view, a);
     }
     Ok(true)
 }

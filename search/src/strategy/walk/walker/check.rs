@@ -55,8 +55,19 @@ impl Walker<'_> {
         if let Some(finding) = self.answers.violation(self.plan, &self.world) {
             return Err(self.found(finding));
         }
+        if self.plan.settings.tracker.is_some() {
+            self.track();
+        }
         (0..self.world.len()).for_each(|node| self.world.mark_checked(node, true));
         Ok(())
+    }
+
+    #[cold]
+    fn track(&self) {
+        let scene = Scene::now(&self.world);
+        for node in (0..self.world.len()).filter(|node| !self.world.facts(*node).checked) {
+            self.plan.settings.track(&View::new(&scene), self.world.rules.addresses[node]);
+        }
     }
 
     /// Checks the step invariants. `messages` and `zone` are those before the step, and `network` says whether the messages have changed.
