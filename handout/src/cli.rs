@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use format::{Parts, Selection};
 
 use crate::bugs;
@@ -392,7 +392,11 @@ struct Update {
 
 /// Runs the program.
 pub(crate) fn main() -> ExitCode {
-    let done = match Cli::parse().command {
+    let cli = shell::parse(&mut Cli::command(), &Vec::from_iter(std::env::args_os()))
+        .and_then(|matches| Cli::from_arg_matches(&matches))
+        .unwrap_or_else(|error| error.exit());
+
+    let done = match cli.command {
         Command::Generate(command) => command.run(),
         Command::Check(command) => check::run(&check::Options {
             source: command.selected.source(),

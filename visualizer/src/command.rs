@@ -17,7 +17,7 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     {
         return explore::run_explore(lab, rest, console);
     }
-    let matches = match definition().try_get_matches_from(args) {
+    let matches = match shell::parse(&mut definition(), args) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };

@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
 use trace::TraceFile;
 
-use crate::live::Supervised;
+use crate::live::{BRANCH_NOTE, Supervised};
 use crate::session::{Opened, explore, replay, replay_around};
 use crate::show;
 
@@ -33,7 +33,7 @@ pub(crate) fn run_explore(lab: &str, args: &[OsString], console: &mut Console<'_
     }
     let (of_view, of_system) = split(args);
     let words = std::iter::once(OsString::from(lab)).chain(of_view);
-    let matches = match explore_definition().no_binary_name(true).try_get_matches_from(words) {
+    let matches = match shell::parse(&mut explore_definition().no_binary_name(true), &Vec::from_iter(words)) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };
@@ -72,7 +72,13 @@ fn split(args: &[OsString]) -> (Vec<OsString>, Vec<String>) {
 
 /// Runs a saved trace again with the code of its lab.
 pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
-    let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
+    let path = match console.choose_trace(matches.get_one("file")) {
+        Ok(path) => path,
+        Err((code, problem)) => {
+            console.error(problem);
+            return code;
+        }
+    };
     let trace = match TraceFile::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {
@@ -118,6 +124,7 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
         let is_plain = matches.get_flag("plain");
         match outcome {
             Some(outcome) if matches.get_flag("check") || !(is_plain || console.terminal) => {
+                said.retain(|message| message != BRANCH_NOTE);
                 said.push(outcome.text.clone());
                 let written = crate::plain::print_messages(said, console.out);
                 return console.written(written, outcome.code);
@@ -156,7 +163,7 @@ pub(crate) fn replay_definition() -> Command {
     let command = Command::new("replay")
         .bin_name(format!("{program} replay"))
         .about(lab::about("replay"))
-        .override_usage(format!("{program} replay <FILE> [OPTIONS]\n       {program} replay --run <DIR> [OPTIONS]"))
+        .override_usage(format!("{program} replay [FILE] [OPTIONS]\n       {program} replay --run <DIR> [OPTIONS]"))
         .after_help(format!(
             "Reports the first step at which the run diverges from the trace, and how.\n\nWith `--run`, replays the \
              events that `{program} up` recorded; see `{program} replay --run <DIR> --help`.",
@@ -165,8 +172,7 @@ pub(crate) fn replay_definition() -> Command {
             Arg::new("file")
                 .value_name("FILE")
                 .value_parser(value_parser!(PathBuf))
-                .required(true)
-                .help("A trace that a test, a search or `explore` saved, of up to 32 MiB"))
+                .help(lab::TRACE_HELP))
 .arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to start at; it may be in an earlier stage"))
 .arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only report whether it still fails: exit code 10 if so, 0 if not, 20 if inconclusive"));
     show::with_view_options(command)

@@ -28,8 +28,7 @@ pub(crate) fn definition() -> Command {
             Arg::new("file")
                 .value_name("FILE")
                 .value_parser(value_parser!(PathBuf))
-                .required(true)
-                .help("A trace that a test or a search saved, of up to 32 MiB"),
+.help(lab::TRACE_HELP),
         )
         .arg(
             Arg::new("step")
@@ -80,7 +79,13 @@ pub(crate) fn with_view_options(command: Command) -> Command {
 
 /// Shows a trace.
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
-    let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
+    let path = match console.choose_trace(matches.get_one("file")) {
+        Ok(path) => path,
+        Err((code, problem)) => {
+            console.error(problem);
+            return code;
+        }
+    };
     let trace = match TraceFile::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {

@@ -43,7 +43,8 @@ impl Picture {
         Self { draw: Arc::new(move |node| first(node).or_else(|| second(node))), ..self }
     }
 
-    /// Says in a few words what the cells mean.
+    /// Says in a few words what the cells mean. Of the parts between semicolons, a later one that explains a capital letter, such as
+    /// `J joint`, is shown only while a cell has that letter.
     #[must_use]
     pub fn with_legend(self, legend: &'static str) -> Self {
         Self { legend, ..self }

@@ -8,7 +8,7 @@ use trace::TraceFile;
 use trace::file::SiteKind;
 use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded};
-use trace::titles::{stage_title, with_titles};
+use trace::titles::{EXPECTED, stage_title, with_titles};
 
 use crate::context::command;
 use crate::failed::{Failure, WIDTH};
@@ -175,11 +175,11 @@ pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
     format!("{word} {}", about.replace(|c: char| c.is_ascii_digit(), ""))
 }
 
-/// `stage 2: an entry is committed`.
+/// `stage 2, expected to pass: an entry is committed`.
 fn stage(record: &TestRecord, failure: &Failure) -> Option<String> {
     let stage = record.stage.as_ref()?;
     let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
-    Some(format!("stage {}: {}", failure.stage.unwrap_or(number), stage_title(stage)))
+    Some(format!("stage {}, {EXPECTED}: {}", failure.stage.unwrap_or(number), stage_title(stage)))
 }
 
 impl Diagnosis {

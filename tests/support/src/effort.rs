@@ -14,6 +14,8 @@ pub(crate) enum Need {
     Decision,
     /// No violation within the budget.
     Budget,
+    /// The same for a reduced search alone, which is meant to exhaust a small system.
+    ReducedBudget,
 }
 
 /// The steps of all walks that continue towards a goal after the budget of states is spent.
@@ -33,7 +35,8 @@ const SHARE_AFTER: u64 = 4;
 
 /// Returns the handler calls that a stage may make.
 pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
-    let least = if need == Need::Budget { CALLS_MIN } else { CALLS_MIN_TO_FAIL };
+    let least =
+        if matches!(need, Need::Budget | Need::ReducedBudget) { CALLS_MIN } else { CALLS_MIN_TO_FAIL };
     settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
 }
 
@@ -63,6 +66,10 @@ pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Resul
         query.run(&starts)
     };
     let calls = handler_calls(settings, need);
+    if need == Need::ReducedBudget {
+        return search(settings.clone(), true, calls);
+    }
+
     let reduced = |share: u64| {
         // All depths include those of the stage.
         let max_states = settings.max_states.map(|states| states / share);
@@ -147,6 +154,7 @@ mod tests {
         assert_eq!(verdict(&settings, Need::Goal), "budget-states");
         assert_eq!(verdict(&settings, Need::Decision), "exhausted");
         assert_eq!(verdict(&settings, Need::Budget), "exhausted");
+        assert_eq!(verdict(&settings.clone().max_states(50), Need::ReducedBudget), "exhausted");
         let settings =
             settings.invariant(Predicate::for_each("low", |_, node: &Counter| (node.count < 10).into()));
         assert_eq!(verdict(&settings, Need::Decision), "violated");

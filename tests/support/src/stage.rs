@@ -67,16 +67,18 @@ pub struct Stage<'a, Aim> {
     name: String,
     settings: Settings,
     aim: Aim,
+    /// See [`Stage::reduced`].
+    is_reduced: bool,
 }
 
 impl<'a> Stage<'a, Aimless> {
     pub(crate) fn new(test: &'a mut SearchTest, name: &str) -> Self {
         let settings = test.common.clone();
-        Self { test, name: name.to_owned(), settings, aim: Aimless(()) }
+        Self { test, name: name.to_owned(), settings, aim: Aimless(()), is_reduced: false }
     }
 
     fn aim<Aim>(self, aim: Aim) -> Stage<'a, Aim> {
-        Stage { test: self.test, name: self.name, settings: self.settings, aim }
+        Stage { test: self.test, name: self.name, settings: self.settings, aim, is_reduced: self.is_reduced }
     }
 
     /// Makes the stage look for a state that satisfies the goal. If its budget ends the breadth-first search, it continues with a fair
@@ -117,6 +119,13 @@ impl<'a> Stage<'a, Aimless> {
         self.settings.max_states = Some(states);
         self.settings.max_memory = effort::modest_memory(&self.settings);
         self.aim(Covering::States(states))
+    }
+
+    /// As [`bounded`](Stage::bounded), but all of the budget goes to a reduced search. That exhausts a small system in far fewer states,
+    /// though its counterexample need not be a shortest one.
+    pub fn reduced(mut self, states: u64) -> Stage<'a, Covering> {
+        self.is_reduced = true;
+        self.bounded(states)
     }
 
     /// Makes the stage visit every state up to a depth (counted from the initial state of the system) within the budget
@@ -461,7 +470,7 @@ impl Stage<'_, Covering> {
         for Later { state, timeouts } in ticks::skipped(start, &self.settings.delivery) {
             let ticks = state.depth() - start.depth() - timeouts;
             let name = format!("{}, not counting {ticks} ticks", trace::titles::stage_title(&self.name));
-            let stage = Stage { test: self.test, name, settings: self.settings.clone(), aim: Aimless(()) };
+            let stage = Stage { settings: self.settings.clone(), ..Stage::new(self.test, &name) };
             stage.max_depth(depth.saturating_add(ticks)).bounded(STATES_AFTER_TICKS).cover(&[state])?;
         }
         Ok(())
@@ -481,13 +490,14 @@ impl Stage<'_, Covering> {
             return Ok(Explored { stats: search::Stats::default() });
         }
         let (aim, starts, seed) = (self.aim, start.states(), self.test.context.seed);
+        let budget = if self.is_reduced { Need::ReducedBudget } else { Need::Budget };
         let search = |settings: &Settings| match aim {
             Covering::Probes(probes) => {
                 let mut query = Query::new(settings.clone());
                 (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
                 query.run(&starts)
             }
-            Covering::States(_) => effort::search(starts, settings, Need::Budget),
+            Covering::States(_) => effort::search(starts, settings, budget),
             Covering::All | Covering::Depth(_) => effort::search(starts, settings, Need::Decision),
         };
         let results =

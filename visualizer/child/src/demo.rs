@@ -137,7 +137,8 @@ impl Demo {
         let mut lines = text::wrapped(self.introduction, width);
         lines.push(String::new());
         lines.push(results.verdict.to_string());
-        lines.extend(text::wrapped(&results.stats.to_string(), width));
+        let states = trace::numbers::counted(results.stats.states, "state");
+        lines.push(format!("searched {states} in {}", trace::numbers::seconds(results.stats.elapsed)));
         if let Some(trace) = trace {
             let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();

@@ -170,8 +170,8 @@ mod tests {
     }
 
     fn without_time(out: &str) -> String {
-        let (before, after) = out.split_once(" links (").unwrap();
-        format!("{before} links{}", after.split_once(')').unwrap().1)
+        let (before, after) = out.split_once(" states (").unwrap();
+        format!("{before} states{}", after.split_once(')').unwrap().1)
     }
 
     #[test]

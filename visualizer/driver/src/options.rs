@@ -9,6 +9,7 @@ use child::job::options::{self, Definition, SEARCH, Trait};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use framework::testing::{Bound, Lab, LabOption, LabOptions};
+use search::Strategy;
 
 use crate::help;
 
@@ -17,6 +18,26 @@ const NOT_FOR_DOCTOR: [&str; 2] = ["processes", "hosts"];
 
 /// The command's own options that do not change the result. Some contain a private path.
 const UNRECORDED: [&str; 3] = ["json", "trace", "hosts"];
+
+/// The options beside which `--strategy bfs` searches the lab's small system. Any other may describe the preset's system, name its nodes,
+/// or not combine with the reduction.
+const WITH_SMALL_SYSTEM: [&str; 15] = [
+    "part",
+    "strategy",
+    "threads",
+    "max-states",
+    "max-time",
+    "max-memory",
+    "reduce",
+    "accept-bound",
+    "until-goal",
+    "no-minimize",
+    "seed",
+    "steps",
+    "verbose",
+    "json",
+    "trace",
+];
 
 /// The end of the help of `explore`.
 const VIEW: &str = "For the appearance of the viewer, see `--plain`, `--theme` and the other options of `cargo lab show --help`.";
@@ -42,6 +63,8 @@ pub(crate) struct Request {
     pub(crate) trace: Option<PathBuf>,
     /// The options that repeat the search, in the user's order and spelling.
     pub(crate) arguments: Vec<Argument>,
+    /// The words among them that the lab has added, for its [small system](Lab::small_system).
+    pub(crate) implied: Vec<String>,
     /// The command line with those options.
     pub(crate) command: String,
 }
@@ -116,10 +139,37 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
 /// Parses the arguments after `cargo lab search <lab>`, or after another command. An error may also be a request for help.
 pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Result<Request, clap::Error> {
     let mut command = command(lab, verb);
-    let matches =
-        command.try_get_matches_from_mut(args).map_err(|error| help::with_suggestion(error, &command))?;
-    request(lab, verb, &command, &matches)
-        .map_err(|message| command.error(clap::error::ErrorKind::ArgumentConflict, message))
+    let mut matches = shell::parse(&mut command, args)?;
+
+    let implied = if verb == "search" { small_system(lab, &command, &matches) } else { Vec::new() };
+    if !implied.is_empty() {
+        let all = implied.iter().map(OsString::from).chain(args.iter().cloned());
+        matches = shell::parse(&mut command, &Vec::from_iter(all))?;
+    }
+
+    match request(lab, verb, &command, &matches) {
+        Ok(request) => Ok(Request { implied, ..request }),
+        Err(message) => Err(command.error(clap::error::ErrorKind::ArgumentConflict, message)),
+    }
+}
+
+/// Returns the arguments of the lab's small system, if the user asks for a breadth-first search and leaves the system open.
+fn small_system(lab: &dyn Lab, command: &Command, matches: &ArgMatches) -> Vec<String> {
+    let given = arguments(command, matches);
+    let is_bound = |name: &str| lab.bounds().iter().any(|bound| bound.name == name);
+    let is_open = given.iter().all(|it| WITH_SMALL_SYSTEM.contains(&it.name.as_str()) || is_bound(&it.name));
+    let is_bfs = matches!(matches.try_get_one("strategy"), Ok(Some(SearchOption::Strategy(Strategy::Bfs))));
+    if !is_open || !is_bfs {
+        return Vec::new();
+    }
+
+    let mut implied = Vec::new();
+    for (name, value) in lab.small_system(&lab_options(matches, &lab.options())) {
+        if given.iter().all(|it| it.name != *name) {
+            implied.push(Argument { name: (*name).to_owned(), value: value.map(str::to_owned) });
+        }
+    }
+    Argument::words(&implied)
 }
 
 fn request(
@@ -156,6 +206,7 @@ fn request(
         trace: None,
         command: shell::line(&shell::command(verb, lab.name()), &Argument::words(&arguments)),
         arguments,
+        implied: Vec::new(),
     };
     for option in &request.options {
         option.add_to(&mut request.lab);
@@ -213,12 +264,21 @@ fn arguments(command: &Command, matches: &ArgMatches) -> Vec<Argument> {
 
 pub(crate) fn with_own_options(command: Command, own: &[LabOption]) -> Command {
     // A part is about what a search checks.
-    command.args(own.iter().map(|option| own_option(option).hide(option.name == help::PART)))
+    command.args(own.iter().map(|option| {
+        own_option(option)
+            .long_help(None)
+            .help(option.help.replace("\n\n", ". "))
+            .hide(option.name == help::PART)
+    }))
 }
 
 fn own_option(option: &LabOption) -> Arg {
     let arg = valued(option.name, "VALUE").default_value(option.default);
-    arg.hide_default_value(option.default.is_empty()).help(option.help).help_heading("This lab")
+    let arg = arg.hide_default_value(option.default.is_empty()).help_heading("This lab");
+    match option.help.split_once("\n\n") {
+        Some((first, _)) => arg.help(first).long_help(option.help),
+        None => arg.help(option.help),
+    }
 }
 
 /// Returns one of the lab's options, whose value may be left out if it is `true`.
@@ -427,7 +487,7 @@ mod tests {
     fn errors_name_the_thing_and_say_what_was_expected() {
         let lines = [
             "--pongs 3",
-            "--strategy dfs",
+            "--strategy walks",
             "--max-time 30",
             "--max-memory 4",
             "--max-states 0",
@@ -451,7 +511,7 @@ mod tests {
     #[test]
     fn an_unknown_option_gets_the_one_that_was_meant() {
         for (line, meant) in
-            [("--deadlock", "'--stuck'"), ("--depth 5", "'--max-depth'"), ("--reduse", "'--reduce'")]
+            [("--deadlock", "'--stuck'"), ("--depth 5", "'--max-depth <N>'"), ("--reduse", "'--reduce'")]
         {
             assert!(error(line).contains(meant), "{}", error(line));
         }

@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, coverage, debug, help, locate, overview, supervise};
+use crate::{arrange, cluster, coverage, debug, help, locate, overview, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -27,6 +27,9 @@ const OF_VIEWER: [(&str, &str); 8] = [
     ("update", "Update your copy to a new version of the handout, keeping your code"),
     ("choose", "Build lab 4 on your Raft or on your Paxos"),
 ];
+
+/// The commands with which users try to run the tests.
+const FOR_TESTS: [&str; 6] = ["test", "tests", "run-tests", "grade", "score", "points"];
 
 /// The command of the benchmark, and what it does.
 const BENCH: (&str, &str) = ("bench", "Benchmark an etcd endpoint: a cluster of the lab, or a real etcd");
@@ -53,6 +56,11 @@ pub fn command(viewer: Viewer) -> ProcessExitCode {
 
 /// Runs the command in the arguments.
 pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> ExitCode {
+    let args = &match Workspace::find(&console.here) {
+        Ok(workspace) => arrange::arranged(args, &workspace, &console.here),
+        Err(_) => args.to_vec(),
+    }[..];
+
     if let Some(code) = cluster::run(args, console) {
         return code;
     }
@@ -80,7 +88,9 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         [word, rest @ ..] if word == "profile" => {
             return run(&[&["doctor".into()], rest].concat(), viewer, console);
         }
-        [word, rest @ ..] if word == "test" => return point_to_tests(rest, console),
+        [word, rest @ ..] if FOR_TESTS.iter().any(|guess| word == guess) => {
+            return point_to_tests(rest, console);
+        }
         // The arguments after the name of the lab belong to its driver, which knows all options.
         [word, lab, rest @ ..] if word == "search" || word == "doctor" => {
             if let Some(lab) = lab.to_str().filter(|lab| !lab.starts_with('-')) {
@@ -92,10 +102,13 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
                     Err(code) => code,
                 };
             }
+            if !help::is_asked(args) {
+                return point_to_labs(&word.to_string_lossy(), console);
+            }
         }
         _ => {}
     }
-    let matches = match definition().try_get_matches_from(args) {
+    let matches = match shell::parse(&mut definition(), args) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };
@@ -120,10 +133,11 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
 
 /// Answers `cargo lab test`.
 fn point_to_tests(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    let named = args.first().map(|word| word.to_string_lossy());
+    let words = args.iter().map(|word| word.to_string_lossy());
+    let mut named = words.flat_map(|word| [word.to_string(), format!("part{word}")]);
     let tests =
         Workspace::find(&console.here).map(|workspace| workspace.root.join("tests")).unwrap_or_default();
-    let suite = named.filter(|suite| tests.join(format!("{suite}.rs")).is_file());
+    let suite = named.find(|suite| tests.join(format!("{suite}.rs")).is_file());
     let suite = suite.as_deref().unwrap_or("<SUITE>");
     console.error(format_args!(
         "cargo itself runs the tests: `cargo test --test {suite}`; the suites are the files in `tests/`"
@@ -135,7 +149,7 @@ fn point_to_tests(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
 fn point_to_labs(verb: &str, console: &mut Console<'_>) -> ExitCode {
     let labs = Workspace::find(&console.here).map(|workspace| workspace.labs()).unwrap_or_default();
     let known = if labs.is_empty() { String::new() } else { format!("\nthe labs are: {}", labs.join(", ")) };
-    console.error(format_args!("name the lab first: `cargo lab {verb} <LAB> [OPTIONS]`{known}"));
+    console.error(format_args!("name the lab: `cargo lab {verb} <LAB> [OPTIONS]`{known}"));
     ExitCode::Usage
 }
 

@@ -22,13 +22,7 @@ const GDB_SETTINGS: &str = "set print thread-events off\nset print pretty on\nse
 pub(crate) fn definition() -> Command {
     Command::new("debug")
         .about("Stop gdb or lldb in the handler of one event of a saved trace")
-        .arg(
-            Arg::new("file")
-                .value_name("FILE")
-                .value_parser(value_parser!(PathBuf))
-                .required(true)
-                .help("A trace that a test or a search saved"),
-        )
+        .arg(Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).help(crate::TRACE_HELP))
         .arg(
             Arg::new("step")
                 .long("step")
@@ -70,7 +64,8 @@ fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (E
     let usage = |problem: String| (ExitCode::Usage, problem);
     portable::os::require_unix("`debug`").map_err(|refusal| usage(refusal.to_string()))?;
 
-    let path = console.trace_file(&matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
+    let path = console.choose_trace(matches.get_one("file"))?;
+    let path = console.trace_file(&path);
     let model = Model::new(TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?);
     let trace = model.file();
     if !trace.is_of_a_lab() {

@@ -12,6 +12,7 @@
 //!
 //! `command.rs` lists all commands, `launch.rs` builds programs of the workspace, `supervise.rs` runs them.
 
+mod arrange;
 mod cluster;
 mod command;
 mod coverage;
@@ -31,3 +32,8 @@ pub use launch::{driver_of, viewer};
 pub use origin::program_of;
 pub use shell::cargo::built_program;
 pub use supervise::run as supervise;
+
+/// The help of the argument that names a trace.
+#[doc(hidden)]
+pub const TRACE_HELP: &str =
+    "A saved trace of up to 32 MiB, or its name, such as `t19`; by default the newest";

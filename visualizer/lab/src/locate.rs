@@ -18,12 +18,12 @@ const BLOCK_WIDTH: usize = 98;
 const SCREEN_LINES: usize = 22;
 
 pub(crate) fn definition() -> Command {
-    let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).required(true);
+    let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf));
     let against =
         Arg::new("against").long("against").value_name("PROGRAM").value_parser(value_parser!(PathBuf));
     Command::new("locate")
         .about("List the lines that ran in the wrong step of a saved trace, and store them in it")
-        .arg(file.help("A trace that a test or a search saved"))
+        .arg(file.help(crate::TRACE_HELP))
         .arg(Arg::new("all").long("all").action(ArgAction::SetTrue).help("List every function that ran"))
         .arg(against.help(
             "Also find the first event at which another build of its suite or driver behaves differently",
@@ -36,7 +36,8 @@ pub(crate) fn definition() -> Command {
 
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, Problem> {
     let usage = |problem: &str| (ExitCode::Usage, problem.to_owned());
-    let path = console.trace_file(&matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
+    let path = console.choose_trace(matches.get_one("file"))?;
+    let path = console.trace_file(&path);
     let trace = TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?;
     if !trace.is_of_a_lab() {
         return Err(usage("the trace is not of a lab's system, so it cannot be run again"));

@@ -25,14 +25,13 @@ pub(crate) fn definition() -> Command {
             "The page (`html`) is one file that works offline: `page.html#step=12` opens it at step 12, and `#lecture` for a projector.\n\
              It can watch fields, and find, filter and compare steps. Add expressions with --watch.",
         )
-        .arg(file("file").required(true).help("A trace that a test or a search saved, of up to 32 MiB"))
+        .arg(file("file").help(lab::TRACE_HELP))
         .arg(
             Arg::new("to")
                 .long("to")
                 .value_name("FORMAT")
                 .value_parser(formats)
-                .required(true)
-                .help("The format"),
+                .help("The format; by default the one that the ending of `--output` names"),
         )
         .arg(
             Arg::new("watch")
@@ -72,7 +71,21 @@ pub(crate) fn definition() -> Command {
 
 /// Exports a trace.
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
-    let path = matches.get_one::<PathBuf>("file").cloned().unwrap_or_default();
+    let Some(format) = format(matches) else {
+        let names = Format::ALL.map(|(name, ..)| name).join(", ");
+        console.error(format_args!(
+            "choose a format, as in `--to html` or `-o page.html`; the formats are {names}"
+        ));
+        return ExitCode::Usage;
+    };
+
+    let path = match console.choose_trace(matches.get_one("file")) {
+        Ok(path) => path,
+        Err((code, problem)) => {
+            console.error(problem);
+            return code;
+        }
+    };
     let from = console.trace_file(&path);
     let trace = match TraceFile::load(&from) {
         Ok(trace) => trace,
@@ -81,7 +94,6 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return ExitCode::BadFile;
         }
     };
-    let format = matches.get_one::<String>("to").and_then(|name| Format::named(name)).unwrap_or(Format::Text);
     let name =
         path.file_name().map_or_else(|| "trace".to_owned(), |name| name.to_string_lossy().into_owned());
     let cut = Cut {
@@ -163,6 +175,20 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let code = if files.is_empty() { "" } else { ", with your source code; `--no-source` leaves it out" };
     let written = console.print(&[format!("wrote {}{code}", output.display())]);
     console.written(written, ExitCode::Success)
+}
+
+fn format(matches: &ArgMatches) -> Option<Format> {
+    if let Some(name) = matches.get_one::<String>("to") {
+        return Format::named(name);
+    }
+
+    let output = matches.get_one::<PathBuf>("output")?.to_string_lossy().to_lowercase();
+    Format::named(match output.rsplit_once('.')?.1 {
+        _ if output.ends_with(".itf.json") => "itf",
+        "txt" => "text",
+        "mmd" => "mermaid",
+        ending => ending,
+    })
 }
 
 fn is_same_file(one: &Path, other: &Path) -> bool {

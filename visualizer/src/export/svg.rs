@@ -101,10 +101,8 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
     let look = ALONE.fitting(model, &marks);
     let title = title(model, name);
     let longest = (0..=model.len()).map(|step| label(model, step).width()).max();
-    let names = model
-        .stages()
-        .iter()
-        .map(|stage| model.names().show_stage(&stage.name).chars().count().min(LABEL_MAX) * 21 / 20);
+    let names = (0..=model.len()).filter_map(|step| model.title_after(step));
+    let names = names.map(|name| name.chars().count().min(LABEL_MAX) * 21 / 20);
     let labels = (names.fold(longest.unwrap_or_default(), usize::max) + 2) * CHARACTER / 10;
     let heading = title.chars().count().min(LABEL_MAX) * CHARACTER / 10 + 24;
     let (width, height) = ((look.lanes_width(model) + labels).max(heading), look.height(model));

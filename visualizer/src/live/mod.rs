@@ -27,5 +27,5 @@ pub(crate) use engine::Inside;
 // END INSTRUCTOR ONLY
 pub(crate) use engine::{Engine, Performed, Running, Supervised};
 pub(crate) use outcome::{Outcome, shows_failure};
-pub(crate) use replay::{RECORDED, compare, state_differences};
+pub(crate) use replay::{BRANCH_NOTE, RECORDED, compare, state_differences};
 pub(crate) use splice::{Splice, compact, is_put_back, way};

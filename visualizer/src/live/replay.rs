@@ -12,6 +12,8 @@ use super::tree::Tree;
 
 /// The name of the branch with the recorded steps.
 pub(crate) const RECORDED: &str = "recorded";
+/// The message about that branch, which only a viewer can show.
+pub(crate) const BRANCH_NOTE: &str = "the saved steps are in the branch `recorded`";
 /// The largest number of differences shown.
 const DIFFERENCES_MAX: usize = 6;
 
@@ -209,7 +211,7 @@ fn step_differences(file: &TraceFile, now: &Step, then: &Step) -> Vec<String> {
     let text = |ids: &[MessageId]| {
         let texts = ids.iter().map(|id| {
             let message = &file.messages[*id as usize];
-            format!("{} to {}", trace::model::label::full(&file.pool, message.value, 80), message.to)
+            format!("{} to {}", trace::model::label::shown(&file.pool, message.value, 80), message.to)
         });
         let texts: Vec<String> = texts.collect();
         if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") }

@@ -5,8 +5,9 @@ use trace::model::line::{Line, Role};
 use super::RowStyle;
 use crate::session::Session;
 
-/// The most lines of the first sentence.
-const HEADING_LINES: usize = 2;
+/// The most lines of the first sentence, and of any other.
+const HEADING_LINES: usize = 3;
+const REMARK_LINES: usize = 2;
 
 /// The cause, its source line and its consequence, as far as they fit into `height` lines. Empty if the trace shows no failure.
 pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<Line> {
@@ -23,7 +24,7 @@ pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<L
         lines.extend(place.quoted().map(|quoted| Line::plain("  ").joined(quoted)));
     }
     for remark in &explanation.remarks {
-        let room = height.saturating_sub(lines.len()).min(HEADING_LINES);
+        let room = height.saturating_sub(lines.len()).min(REMARK_LINES);
         lines.extend(style.wrapped_to(&Line::plain(format!("  {remark}")), 4, room));
     }
     lines.iter().take(height).map(|line| line.fit(style.width, style.more())).collect()

@@ -24,9 +24,9 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
 
     rows.push(heading(""));
     let key = if session.has_labels() {
-        "d do it  e preview  u again  x lose it  * new at this step  s1@7 sent by s1 at 7"
+        "d do it  e preview  u again  x lose it  * new at this step"
     } else {
-        "m message  t timer  * new at this step  s1@7 sent by s1 at 7"
+        "m message  t timer  * new at this step"
     };
     rows.extend(style.wrapped(&Line::of(Role::Dim, key), 2).into_iter().map(Row::text));
     rows
@@ -46,7 +46,7 @@ pub(crate) fn rows_of(session: &Session, nodes: &[usize], with_arrived: bool, st
         let arrived = messages.iter().filter(|message| !message.arrived.is_empty()).count();
         messages.retain(|message| with_arrived || message.arrived.is_empty());
         if messages.is_empty() && timers.is_empty() {
-            let remark = if arrived > 0 { format!(" ({arrived} arrived)") } else { String::new() };
+            let remark = if arrived > 0 { format!(" ({arrived} delivered)") } else { String::new() };
             idle.push(format!("{}{remark}", model.address(node)));
             continue;
         }
@@ -59,7 +59,7 @@ pub(crate) fn rows_of(session: &Session, nodes: &[usize], with_arrived: bool, st
             counts.push(label::count(timers.len(), "timer"));
         }
         if arrived > 0 && !with_arrived {
-            counts.push(format!("{arrived} arrived{}", style.sign(" (A)", "")));
+            counts.push(format!("{arrived} delivered{}", style.sign(" (A shows them)", "")));
         }
         let counts = format!("{}{}", style.sign("  ", ": "), counts.join(", "));
         let head = Line::of(Role::Node, model.address(node)).with(Role::Dim, counts);
@@ -110,15 +110,13 @@ fn message_rows(
             right.push(Role::Dim, format!(", arrived at step {}", model.origin(*step)));
         }
     } else {
-        right.push(Role::Dim, format!("  {from}@{}", model.short_origin(message.sent)));
+        right.push(Role::Dim, format!("  from {from}, sent at {}", model.short_origin(message.sent)));
     }
     if let Some(next) = message.arrives {
-        let arrow = format!(" {}", style.arrow());
-        right
-            .push(Role::Cause, format!("{}{}", style.sign(&arrow, ", arrives at step "), model.number(next)));
+        right.push(Role::Cause, format!(", arrives at {}", style.step(model.number(next))));
     }
     if !message.arrived.is_empty() {
-        right.push(Role::Dim, style.sign(" d", ""));
+        right.push(Role::Dim, style.sign(", delivered", ""));
     }
 
     let target = choice.map_or(Target::Step(message.sent), |choice| Target::Choice(choice.label.clone()));
@@ -144,7 +142,7 @@ fn timer_rows(
     let set = if style.is_words() {
         format!(", since step {}", model.origin(pending.set))
     } else {
-        format!("  set@{}", model.short_origin(pending.set))
+        format!("  set at {}", model.short_origin(pending.set))
     };
 
     let target = choice.map_or(Target::Step(pending.set), |choice| Target::Choice(choice.label.clone()));
@@ -197,12 +195,12 @@ fn text(model: &Model, (value, kind): (ValueId, &str), style: RowStyle) -> Strin
     }
 }
 
-/// The same for a message. On a panel of medium width, it leaves room for its sender in one row.
+/// The same for a message. On a panel of medium width, it leaves room for its sender.
 fn message_text(model: &Model, id: MessageId, style: RowStyle) -> String {
     let message = model.message(id);
     match style.width {
         WIDE.. => text(model, (message.value, &message.kind), style),
-        60.. => model.brief_message(id, style.width - 24),
+        60.. => model.brief_message(id, style.width - 34),
         _ => model.brief_message(id, TEXT_MAX),
     }
 }
@@ -220,7 +218,7 @@ fn beside(line: &Line, right: Line, target: Target, style: RowStyle) -> Vec<Row>
         } else {
             last.push(Role::Plain, style.sign("  ", ""));
         }
-        last.append(right);
+        last.append(right.fit(style.width, style.more()));
     }
     let mut target = Some(target);
     lines.into_iter().map(|line| Row { line, target: target.take() }).collect()

@@ -91,8 +91,18 @@ fn name(session: &Session, number: usize, style: RowStyle) -> Line {
     let explained = if style.is_ascii() { ">" } else { "▸" };
     let mut line = Line::of(Role::Strong, if number == session.cursor.predicate { explained } else { " " });
     line.append(sign(row, session.step(), style));
-    line.push(Role::Plain, format!(" {}  ", session.model().title(row)));
+    line.push(Role::Plain, format!(" {}  ", caption(session, row)));
     line
+}
+
+/// The name of a predicate. That of a goal would read as a fact.
+fn caption(session: &Session, row: &PredicateRow) -> String {
+    let kind = match row.kind {
+        PredicateKind::Invariant | PredicateKind::StepInvariant => "",
+        PredicateKind::Goal => "goal: ",
+        PredicateKind::Prune => "prune: ",
+    };
+    format!("{kind}{}", session.model().title(row))
 }
 
 fn line(session: &Session, number: usize, name_width: usize, style: RowStyle) -> Line {
@@ -121,8 +131,13 @@ fn with_others(session: &Session, style: RowStyle) -> Line {
         let sign = sign(row, session.step(), style);
         signs.append(sign.clone());
         named.push(Role::Plain, "  ");
-        named.append(sign);
-        named.push(Role::Plain, format!(" {}", session.model().title(row)));
+        match (row.kind, row.holds(session.step())) {
+            (PredicateKind::Goal, Some(holds)) => {
+                let status = if holds { "reached" } else { "not yet" };
+                named.push(Role::Plain, format!("{} ({status})", caption(session, row)));
+            }
+            _ => named.append(sign.with(Role::Plain, format!(" {}", caption(session, row)))),
+        }
     }
     if others.is_empty() {
         return line(session, session.cursor.predicate, 0, style);

@@ -64,7 +64,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     rows
 }
 
-/// `made false by 18 AcceptAck 2 ← 17 ← 14`
+/// `made false by step 18 AcceptAck 2, caused by 17 ← 14`
 fn flip_line(model: &Model, why: &Why, style: RowStyle) -> Option<Line> {
     let since = why.since.filter(|since| *since > 0)?;
     let made = if why.holds == Some(true) { "true" } else { "false" };
@@ -73,19 +73,21 @@ fn flip_line(model: &Model, why: &Why, style: RowStyle) -> Option<Line> {
     Some(line.fit(style.width, style.more()))
 }
 
-/// `18 AcceptAck 2 ← 17 ← 14`: a step and its causes.
+/// `step 18 AcceptAck 2, caused by 17 ← 14`: a step and its causes.
 fn chain_line(model: &Model, step: usize, style: RowStyle) -> Line {
-    let mut line = Line::plain(format!("{} ", style.step(model.number(step))));
+    let mut line = Line::plain(format!("step {} ", model.number(step)));
     line.push(Role::Label, step_label(model, step, 24, style));
 
     let arrow = if style.is_ascii() { "<" } else { "←" };
-    for link in model.chain(step).iter().skip(1).take(style.limit(CHAIN_MAX)) {
+    for (place, link) in model.chain(step).iter().skip(1).take(style.limit(CHAIN_MAX)).enumerate() {
         let number = model.number(link.step);
         if style.is_words() {
             line.push(
                 Role::Cause,
                 format!(", because of step {number} {}", step_label(model, link.step, 24, style)),
             );
+        } else if place == 0 {
+            line.push(Role::Cause, format!(", caused by {number}"));
         } else {
             line.push(Role::Cause, format!(" {arrow} {number}"));
         }
@@ -130,7 +132,7 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
 fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     if !why.meetings.is_empty() {
-        rows.push(heading("nodes in both causal chains"));
+        rows.push(heading("nodes that influenced both values"));
     }
     for meeting in why.meetings.iter().take(style.limit(MEETINGS_MAX)) {
         let of = |step: usize, place: usize| {
@@ -225,12 +227,16 @@ fn verdict(model: &Model, row: &PredicateRow, why: &Why, style: RowStyle) -> Lin
     let text = match why.since.filter(|since| *since == 0 || why.holds.is_some()) {
         None => format!("{}{truth} at {now}", style.sign("  ", " is ")),
         Some(since) if style.is_words() => format!(" is {truth} {}", model.since(since)),
-        Some(0) => format!("  {truth} at {now}, {}", model.since(0)),
-        Some(since) => format!("  {truth} at {now}, since {}", model.number(since)),
+        Some(0) => format!("  {truth} {}", model.since(0)),
+        Some(since) => format!("  {truth} from step {}", model.number(since)),
     };
     line.push(Role::Plain, text);
 
-    if let (Some(holds), Some(last)) = (why.holds, why.last_otherwise()) {
+    // It goes without saying if that was the step before.
+    let last = why
+        .last_otherwise()
+        .filter(|last| style.is_words() || Some(last + 1) != why.since || row.holds(*last).is_none());
+    if let (Some(holds), Some(last)) = (why.holds, last) {
         let other = truth_text(row.holds(last).map(|_| !holds));
         line.push(Role::Plain, format!("; last {other} at {}", style.step(model.number(last))));
     }
@@ -291,7 +297,7 @@ pub(super) fn strip(session: &mut Session, style: RowStyle) -> Vec<Line> {
     if let Some(meeting) = why.meetings.first() {
         let (first, second) = (model.number(meeting.first), model.number(meeting.second));
         third.push(Role::Node, model.address(meeting.node));
-        third.push(Role::Plain, format!(" is in both chains at {first} and {second}   "));
+        third.push(Role::Plain, format!(" influenced both, in steps {first} and {second}   "));
     }
     for blamed in why.blamed.iter().take(4) {
         let since =

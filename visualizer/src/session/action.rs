@@ -332,7 +332,7 @@ pub const TABLE: &[Entry] = &[
     }),
     entry(A::Walk, "walk", &["w"], "to the cause of this step", None, |s, _| s.walk()),
     entry(A::Chain, "chain", &["W"], "the whole chain of causes", None, |s, _| s.chain()),
-    entry(A::Show(Panel::Why), "why", &["4"], "why is it false?", None, |s, _| s.show(Panel::Why, "")),
+    entry(A::Show(Panel::Why), "why", &["4"], "why the property fails", None, |s, _| s.show(Panel::Why, "")),
     entry(A::Show(Panel::State), "state", &["2"], "state of the nodes", Optional("NODE"), |s, node| {
         s.show(Panel::State, node)
     }),
@@ -433,7 +433,7 @@ pub const TABLE: &[Entry] = &[
         A::NextPredicate,
         "predicate",
         &["i"],
-        "explain the next predicate",
+        "select the next property",
         Optional("NAME"),
         S::next_predicate,
     ),

@@ -157,7 +157,7 @@ impl Session {
                 )
             } else {
                 format!(
-                    "this saved trace is not of a lab's system and cannot be continued; `{}` runs one step by step",
+                    "only a lab's traces can be branched; `{}` runs a lab one event at a time",
                     shell::command("explore", "LAB")
                 )
             });

@@ -10,7 +10,7 @@ use trace::{Model, TraceFile};
 use super::Session;
 use super::stages::is_replay_outside;
 use crate::live::tree::Tree;
-use crate::live::{Engine, Outcome, RECORDED, Splice, compare, shows_failure, way};
+use crate::live::{BRANCH_NOTE, Engine, Outcome, RECORDED, Splice, compare, shows_failure, way};
 
 /// The number of events before and after an earlier event that become steps.
 const AROUND: usize = 250;
@@ -152,7 +152,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         branch.notes.clone_from(&old.notes);
         branch.marks.clone_from(&old.marks);
         tree.switch(0);
-        said.push(format!("the branch `{RECORDED}` is as the file has it"));
+        said.push(BRANCH_NOTE.to_owned());
     }
     let mut session = Session::live(compared.file, tree, engine, setup, stage);
     session.move_to(end);

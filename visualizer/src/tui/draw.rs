@@ -206,26 +206,21 @@ fn tabs(app: &mut App, buffer: &mut Buffer, places: &Places) {
         .into_iter()
         .filter(|panel| alone || !places.shows(*panel) || Some(*panel) == last)
         .collect();
-    // As there is room: names, the beginnings of names, or numbers.
-    let text = |panel: Panel, letters: usize| {
-        let (number, name) = (panel.number(), panel.name());
-        match (letters, Some(panel) == last) {
-            (0, true) => format!("[{number}]{name} "),
-            (0, false) => format!(" {number} "),
-            (usize::MAX, true) => format!("[{number} {name}]"),
-            (usize::MAX, false) => format!(" {number} {name} "),
-            (letters, true) => format!("[{number}]{name:.letters$} "),
-            (letters, false) => format!("{number}{name:.letters$} "),
+    // The first few have their names, as far as there is room, and the others their numbers.
+    let text = |place: usize, named: usize| {
+        let panel = shared[place];
+        match (Some(panel) == last, place < named) {
+            (true, _) => format!("[{} {}]", panel.number(), panel.name()),
+            (false, true) => format!(" {} {} ", panel.number(), panel.name()),
+            (false, false) => format!(" {} ", panel.number()),
         }
     };
-    let wide = |letters: usize| shared.iter().map(|panel| text(*panel, letters).len()).sum::<usize>();
-    // The last space may be cut off.
-    let fits = |letters: &usize| wide(*letters) <= usize::from(rect.width) + 1;
-    let letters = [usize::MAX, 5, 4, 3].into_iter().find(fits).unwrap_or(0);
+    let wide = |named: usize| (0..shared.len()).map(|place| text(place, named).len()).sum::<usize>();
+    let named = (0..=shared.len()).rfind(|named| wide(*named) <= usize::from(rect.width)).unwrap_or(0);
     let mut line = Line::new();
-    for panel in shared {
+    for (place, &panel) in shared.iter().enumerate() {
         let start = line.width();
-        line.push(if Some(panel) == last { Role::Key } else { Role::Plain }, text(panel, letters));
+        line.push(if Some(panel) == last { Role::Key } else { Role::Plain }, text(place, named));
         let (x, width) =
             (u16::try_from(start).unwrap_or(u16::MAX), u16::try_from(line.width() - start).unwrap_or(0));
         let tab = Rect { x: rect.x.saturating_add(x), width, ..rect };

@@ -108,7 +108,9 @@ impl Places {
         let rows = |wish: usize, most: u16| u16::try_from(wish).unwrap_or(most).min(most);
         if !zoomed {
             places.answer = cut.top(rows(wishes.answer, area.height / 5));
-            places.picture = cut.bottom(rows(wishes.picture, area.height / 3));
+            // At 24 lines, it has room for five nodes and the columns that are listed below them.
+            let most = area.height / 3 + if area.height >= 24 { 2 } else { 0 };
+            places.picture = cut.bottom(rows(wishes.picture, most));
             places.moment = cut.bottom(rows(2, area.height / 12));
         }
         // The rest is laid out by the height that is left for it.

@@ -131,7 +131,10 @@ fn a_script_lists_the_messages_that_it_could_have_meant() {
 
 #[test]
 fn a_time_out_names_its_stage() {
-    has_once(&Failure::of("t05").block, &["stage 1: the scripted events", "although no handler hung"]);
+    has_once(
+        &Failure::of("t05").block,
+        &["stage 1, expected to pass: the scripted events", "although no handler hung"],
+    );
 }
 
 #[test]

@@ -121,7 +121,7 @@ impl ExitCode {
             Self::PredicatePanicked => "an invariant, goal or prune panicked, or killed the process",
             Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
             Self::Livelock => "livelock: a fair run never reaches a goal",
-            Self::Vacuous => "--strict found a skipped field, or an invariant that applies to nothing",
+            Self::Vacuous => "--strict found a `serde(skip)` field, or an invariant that checks nothing",
             Self::BudgetSpent => "inconclusive: depth, state, time or random walk limit reached",
             Self::MemorySpent => "inconclusive: memory limit reached",
             Self::Canceled => "inconclusive: canceled",

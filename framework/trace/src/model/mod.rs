@@ -88,6 +88,8 @@ pub struct Model {
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,
     changing: OnceLock<picture::Changing>,
+    /// The cells of the picture that the error names.
+    named_cells: OnceLock<Vec<u64>>,
     /// The steps at whose nodes the picture shows the disk.
     disks: OnceLock<Vec<usize>>,
     /// The model of the last stage, if this one is [whole](Self::whole).
@@ -156,6 +158,7 @@ impl Model {
             stages,
             disabled,
             outcomes,
+            named_cells: OnceLock::new(),
             disks: OnceLock::new(),
             clocks,
             pictures,

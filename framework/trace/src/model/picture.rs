@@ -10,9 +10,13 @@ mod tests;
 use super::Model;
 use super::line::Line;
 use crate::file::{Pictures, Row};
-use table::{DISK, Entry};
+use table::{AFTERWARDS, DISK, Entry, Frame};
 
 pub(super) use fields::Changing;
+
+/// The words before the number of a cell in an error, and the most such cells that a table keeps in sight.
+const CELL_NOUNS: [&str; 3] = ["index", "entry", "slot"];
+const NAMED_MAX: usize = 3;
 
 /// The room for a picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +48,7 @@ impl Model {
             let old = self.entry(node, before, step);
             let new = self.row(node, step);
             let after = (new != old.row).then(|| Entry {
-                label: "  afterwards".to_owned(),
+                label: AFTERWARDS.to_owned(),
                 acts: false,
                 before: old.row.clone(),
                 disk: new.is_none().then(|| self.disk(node, step)).flatten(),
@@ -99,7 +103,23 @@ impl Model {
         }
         let groups: Vec<Vec<Entry>> = groups.into_iter().map(|(_, group)| group).collect();
         let legend = self.pictures().map_or("", |pictures| &pictures.legend);
-        table::lines(caption, &groups, (legend, hidden), room.width)
+        let frame = Frame {
+            caption,
+            legend,
+            hidden,
+            named: self.named_cells.get_or_init(|| self.cells_in_error()),
+            keeps_texts_whole: self.pictures().is_some(),
+        };
+        table::lines(&frame, &groups, room.width)
+    }
+
+    /// The numbers of the cells that the error is about, such as 4 for "committed index 4".
+    fn cells_in_error(&self) -> Vec<u64> {
+        let file = self.staged().file();
+        let error = file.wrong_step().map_or_else(|| file.verdict.reason.clone(), |wrong| wrong.reason);
+        let words = Vec::from_iter(error.split(|c: char| !c.is_alphanumeric()));
+        let named = words.array_windows().filter(|[noun, _]| CELL_NOUNS.contains(noun));
+        named.filter_map(|[_, number]| number.parse().ok()).take(NAMED_MAX).collect()
     }
 
     /// The supplied rows, unless they show no node.

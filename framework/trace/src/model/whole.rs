@@ -5,6 +5,7 @@ use std::sync::OnceLock;
 
 use super::Model;
 use crate::file::{Earlier, Mark, MessageId, Note, Stage, Start, TraceFile};
+use crate::titles::EXPECTED;
 
 impl Model {
     /// The model of a file from the initial state on, if the file has the [effects of its history](TraceFile::earlier); otherwise as
@@ -98,13 +99,22 @@ impl Model {
     /// [`chapter_after`](Self::chapter_after) as people see it.
     #[doc(hidden)]
     pub fn title_after(&self, step: usize) -> Option<String> {
-        Some(self.names().show_stage(self.chapter_after(step)?).into_owned())
+        Some(self.stage_title(self.chapter_after(step)?, self.number(step)))
     }
 
     /// [`chapter_of`](Self::chapter_of) as people see it.
     #[doc(hidden)]
     pub fn title_of(&self, step: usize) -> Option<String> {
-        Some(self.names().show_stage(self.chapter_of(step)?).into_owned())
+        Some(self.stage_title(self.chapter_of(step)?, self.number(step.max(1)) - 1))
+    }
+
+    /// The title of the stage that is under way after an event.
+    fn stage_title(&self, name: &str, event: usize) -> String {
+        let title = self.names().show_stage(name);
+        let is_last = self.stages().last().is_some_and(|last| last.after <= event);
+        let has_failed =
+            self.is_failure() && self.file.test().and_then(|test| test.stage).as_deref() == Some(name);
+        if is_last && has_failed { format!("{EXPECTED}: {title}") } else { title.into_owned() }
     }
 
     /// The name of the stage that begins after a step.
@@ -228,5 +238,9 @@ mod tests {
         assert_eq!(chapters(&file), "- - - - last last");
         file.set_stages(&[Stage::new(0, "first"), Stage::new(2, "next"), Stage::new(3, "")]);
         assert_eq!(chapters(&file), "first first first next last last");
+
+        let model = Model::whole(file);
+        assert_eq!([3, 4].map(|step| model.title_of(step).unwrap()), ["next", "expected to pass: last"]);
+        assert_eq!(model.title_after(3), model.title_of(4));
     }
 }

@@ -485,7 +485,7 @@ mod tests {
         let mut trace = sample::demo();
         let mut wrong = WrongStep::new(9, "rule", "reason");
         for (sender, expected) in
-            [(5, "event 5, which sent this message, or"), (7, "event 7, at proposer2, or")]
+            [(5, "event 5, which sent the message of event 9, or"), (7, "event 7, at proposer2, or")]
         {
             wrong.sender = Some(sender);
             trace.set_wrong_step(Some(&wrong));

@@ -22,7 +22,7 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
     let result =
         match model.failing_step().map(|step| model.number(step)).filter(|_| file.verdict.kind == "violated")
         {
-            Some(last) if last == wrong.event => format!("this event violates `{name}`"),
+            Some(last) if last == wrong.event => format!("event {last} violates `{name}`"),
             Some(last) if last > wrong.event && reason.is_empty() => {
                 format!("then event {last} violates `{name}`")
             }
@@ -31,13 +31,15 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
         };
     let sender = wrong.sender.map(|sender| {
         let role = match model.event(sender) {
-            _ if model.has_sent(sender, wrong.event) => ", which sent this message,".to_owned(),
+            _ if model.has_sent(sender, wrong.event) => {
+                format!(", which sent the message of event {},", wrong.event)
+            }
             Some(event) => format!(", at {},", file.node_of(event)),
             None => String::new(),
         };
         format!("the bug may also be in event {sender}{role} or before it")
     });
-    sender.into_iter().chain([result]).collect()
+    [result].into_iter().chain(sender).collect()
 }
 
 /// The breaches that are not the cause of the failure.

@@ -15,9 +15,9 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     let (number, unit) = split(text);
     let unit_ms = match unit {
         "ms" => 1.0,
-        "s" => 1e3,
-        "m" | "min" => 60e3,
-        "h" => 3600e3,
+        "s" | "sec" | "secs" | "second" | "seconds" => 1e3,
+        "m" | "min" | "mins" | "minute" | "minutes" => 60e3,
+        "h" | "hr" | "hour" | "hours" => 3600e3,
         _ => return Err(error()),
     };
     let number: f64 = number.parse().map_err(|_| error())?;
@@ -30,8 +30,8 @@ pub fn size(text: &str) -> Result<u64, String> {
     let error =
         || format!("`{text}` is not a size: expected a number and a unit, such as `512M`, `4G` or `1.5G`");
     let (number, unit) = split(text);
-    let letter = unit.strip_suffix("iB").or_else(|| unit.strip_suffix('B')).unwrap_or(unit);
-    let shift = match letter.to_ascii_uppercase().as_str() {
+    let unit = unit.to_ascii_uppercase();
+    let shift = match unit.strip_suffix("IB").or_else(|| unit.strip_suffix('B')).unwrap_or(&unit) {
         "K" => 10,
         "M" => 20,
         "G" => 30,
@@ -45,6 +45,12 @@ pub fn size(text: &str) -> Result<u64, String> {
         Ok(0) | Err(_) => Err(error()),
         Ok(bytes) => Ok(bytes),
     }
+}
+
+/// Parses a number of events, which may be 0.
+pub(super) fn depth(text: &str) -> Result<u32, String> {
+    let count = text.parse().ok().or_else(|| trace::numbers::count(text).ok()?.try_into().ok());
+    count.ok_or_else(|| format!("expected a number from 0 to {}", u32::MAX))
 }
 
 /// Parses a number of threads.
@@ -69,6 +75,7 @@ mod tests {
     fn durations_need_a_unit() {
         assert_eq!(duration("500ms"), Ok(Duration::from_millis(500)));
         assert_eq!(duration("30s"), Ok(Duration::from_secs(30)));
+        assert_eq!(duration("2minutes"), duration("120sec"));
         assert_eq!(duration("2m"), Ok(Duration::from_secs(120)));
         assert_eq!(duration("1.5h"), Ok(Duration::from_secs(5400)));
         for text in ["", "30", "s", "-1s", "1.2.3s", "3 weeks", "99999999999999999999999h"] {
@@ -80,6 +87,7 @@ mod tests {
 
     #[test]
     fn sizes_are_powers_of_1024() {
+        assert_eq!(size("2gb"), size("2G"));
         assert_eq!(size("1K"), Ok(1024));
         assert_eq!(size("512M"), Ok(512 << 20));
         assert_eq!(size("1.5g"), Ok(3 << 29));

@@ -8,7 +8,9 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-use clap::builder::{BoolValueParser, PathBufValueParser, PossibleValuesParser, TypedValueParser};
+use clap::builder::{
+    BoolValueParser, PathBufValueParser, PossibleValue, PossibleValuesParser, TypedValueParser,
+};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueHint, value_parser};
 use framework::Drift;
@@ -26,7 +28,7 @@ pub const SEARCH: &str = "Search";
 const NETWORK: &str = "Network and timers";
 const CRASHES: &str = "Crashes";
 
-const STRATEGIES: &str = "`bfs`, the default, is an exhaustive breadth-first search. `random` takes random walks, and `guided` takes walks that \
+const STRATEGIES: &str = "`bfs`, the default, is an exhaustive, parallel breadth-first search. `random`, `dfs` or `random-dfs` is a random depth-first search, which takes random walks. `guided` takes walks that \
     look for deep safety and liveness bugs. `auto` takes turns between guided walks and exhaustive searches of many systems";
 
 /// A fact about an option that a front end acts on.
@@ -92,8 +94,8 @@ macro_rules! options {
 }
 
 options! { |job|
-    /// `bfs` is exhaustive; the others find deep bugs
-    "strategy" => Strategy(strategy: Strategy = one_of(Strategy::ALL, Strategy::name)) {
+    /// `bfs` is exhaustive; `random` (or `dfs`) and the others find deep bugs
+    "strategy" => Strategy(strategy: Strategy = one_of(Strategy::ALL, |it| PossibleValue::new(it.name()).aliases(it.aliases()))) {
         arg: valued(SEARCH, "NAME").long_help(STRATEGIES),
         effect: {
             job.query.strategy = strategy;
@@ -101,12 +103,12 @@ options! { |job|
         },
     }
     /// Check states up to this many events from the start
-    "max-depth" => MaxDepth(depth: u32 = value_parser!(u32)) {
+    "max-depth" => MaxDepth(depth: u32 = amount::depth) {
         arg: valued(SEARCH, "N"),
         traits: [CanBeGenerated],
         effect: job.query.settings.max_depth = Some(depth),
     }
-    /// Stop after this many states; walks count every step. 3000000 unless another limit is given
+    /// Stop after N states, or N steps of random walks; 3M if no limit is given
     "max-states" => MaxStates(states: u64 = count) {
         arg: valued(SEARCH, "N"),
         effect: job.query.settings.max_states = Some(states),
@@ -121,7 +123,7 @@ options! { |job|
         arg: valued(SEARCH, "SIZE"),
         effect: job.query.settings.max_memory = Some(bytes),
     }
-    /// Number of threads; all cores by default. Results do not depend on it
+    /// Number of parallel threads; all cores by default
     "threads" => Threads(threads: usize = amount::threads) {
         arg: valued(SEARCH, "N"),
         effect: job.query.settings.threads = Some(threads),
@@ -271,7 +273,7 @@ options! { |job|
         effect: job.switches.timers.push(node),
     }
     /// The guarantees of all links, instead of the system's own
-    "links" => Links(links: Links = one_of(Links::ALL, Links::name)) {
+    "links" => Links(links: Links = one_of(Links::ALL, |it| it.name().into())) {
         arg: valued(NETWORK, "KIND"),
         traits: [CanBeGenerated],
         effect: job.setup.scenario.system.set_links(links),
@@ -363,7 +365,7 @@ fn repeated(heading: &'static str, value: &'static str) -> Arg {
 }
 
 /// Returns a parser for the names of these values, which the help lists.
-fn one_of<T>(all: &[T], name: fn(T) -> &'static str) -> impl TypedValueParser<Value = T> + use<T>
+fn one_of<T>(all: &[T], name: fn(T) -> PossibleValue) -> impl TypedValueParser<Value = T> + use<T>
 where
     T: Copy + FromStr<Err = String> + Send + Sync + 'static,
 {

@@ -2,16 +2,26 @@
 
 use std::collections::BTreeMap;
 
+use framework::testing::Links;
 use search::{Budget, Conclusion, Obligation, ObligationKind as Kind, Omission, Report, Status, Verdict};
 use trace::numbers::{counted, seconds};
+use trace::titles::Names;
 
 use super::Job;
 
 /// The largest number of names that are listed in place of their number.
 const NAMES_MAX: usize = 2;
 
+/// The finding of walks.
+const SAMPLED: &str = "no bug found in a random sample of the executions (not a proof)";
+
 /// The words for [`Omission::IdleClients`].
 pub(super) const PAUSES: &str = "pauses between commands";
+
+/// Returns whether the user can let clients pause. The labs of the course have no option for that.
+pub(super) fn can_choose_pace(names: Names) -> bool {
+    names != Names::Titled
+}
 
 /// The executions in which handlers and invariants were checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,10 +41,11 @@ pub(super) struct Scope<'a> {
     job: &'a Job,
     report: &'a Report,
     extent: Extent,
+    names: Names,
 }
 
 impl<'a> Scope<'a> {
-    pub(super) fn new(job: &'a Job, report: &'a Report) -> Self {
+    pub(super) fn new(job: &'a Job, report: &'a Report, names: Names) -> Self {
         let status = |is_lazy: bool| {
             let is_it = |it: &&Obligation| it.kind == Kind::Handlers && it.lazy_clients == is_lazy;
             report.obligations.iter().find(is_it).map(|it| &it.status)
@@ -47,7 +58,7 @@ impl<'a> Scope<'a> {
             (Some(Status::Sampled), _) => Extent::Sample,
             _ => Extent::Unknown,
         };
-        Self { job, report, extent }
+        Self { job, report, extent, names }
     }
 
     /// Returns the first line, such as `inconclusive: no violation in any execution of up to 9 events`.
@@ -56,6 +67,10 @@ impl<'a> Scope<'a> {
         let is_passed = *conclusion == Conclusion::Passed;
         let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_));
         let lacks_liveness = omissions.iter().any(|omission| matches!(omission, Omission::Unchecked(_)));
+
+        if is_passed && !lacks_liveness && self.extent == Extent::Sample {
+            return SAMPLED.to_owned();
+        }
 
         let mut word = match (is_passed, is_limited) {
             (true, false) => "passed".to_owned(),
@@ -85,14 +100,28 @@ impl<'a> Scope<'a> {
             Extent::Depth(depth) => {
                 format!("no violation in any execution of up to {}", counted(depth.into(), "event"))
             }
-            Extent::States(states) => format!("no violation in the first {}", counted(states, "state")),
-            Extent::Sample => "no violation in a sample of the executions".to_owned(),
+            Extent::States(states) => {
+                format!("no violation in the first {}{}", counted(states, "state"), self.complete_depth())
+            }
+            Extent::Sample => SAMPLED.to_owned(),
             Extent::Unknown if results.verdict == Verdict::BudgetSpent(Budget::Memory) => {
                 "no violation until the memory limit was reached".to_owned()
             }
             Extent::Unknown => "no violation so far".to_owned(),
         };
         format!("{word}: {finding}")
+    }
+
+    /// Returns how deep a breadth-first search got before its limit. The rounds of a reduced one are no depths.
+    fn complete_depth(&self) -> String {
+        let Report { results, details, .. } = self.report;
+        let is_plain = !self.report.is_reduced() && details.systems <= 1 && !details.has_fallen_back;
+        match results.coverage.complete_depth {
+            Some(depth @ 1..) if is_plain => {
+                format!(", which cover all executions of up to {}", counted(depth.into(), "event"))
+            }
+            _ => String::new(),
+        }
     }
 
     /// Returns what "any execution" is limited to: `, up to term 2 and 1 crash`.
@@ -123,18 +152,18 @@ impl<'a> Scope<'a> {
     /// Returns the lines about what was checked, and what was not.
     pub(super) fn lines(&self) -> Vec<String> {
         let Report { results, details, undecided, .. } = self.report;
-        let links = self.job.setup.scenario.system.links();
-        let systems = match details.systems {
-            1 if self.report.is_weakened() => {
-                format!("{} on weaker links, which cover {links} ones", self.system())
-            }
-            0 | 1 => format!("{} on {links} links", self.system()),
-            systems => counted(systems, "system"),
-        };
         let states = counted(results.stats.states, "state");
         let time = seconds(results.stats.elapsed);
-        let mut lines =
-            vec![format!("checked: {}, in {states} of {systems} ({time})", listed(&self.checked()))];
+        let checked = listed(&self.checked());
+        let mut lines = match details.systems {
+            0 | 1 => vec![
+                format!("checked: {checked}, in {states} ({time})"),
+                format!("system: {}; {}", self.system(), self.network()),
+            ],
+            systems => {
+                vec![format!("checked: {checked}, in {states} of {} ({time})", counted(systems, "system"))]
+            }
+        };
 
         let goals = self.own().filter(|it| it.kind == Kind::Goal && it.status == Status::Reached);
         let goals = Vec::from_iter(goals.map(|goal| format!("`{}`", goal.name)));
@@ -209,9 +238,7 @@ impl<'a> Scope<'a> {
         for omission in &self.report.omissions {
             match omission {
                 Omission::Crashes(0) => unchecked.push("crashes".to_owned()),
-                Omission::Crashes(count) => {
-                    unchecked.push(format!("more than {}, or one inside `persist`", crashes(*count)))
-                }
+                Omission::Crashes(count) => unchecked.push(format!("more than {}", crashes(*count))),
                 Omission::Depth(depth) if self.extent == Extent::Sample => {
                     unchecked.push(format!("executions of more than {}", counted((*depth).into(), "event")));
                 }
@@ -219,10 +246,12 @@ impl<'a> Scope<'a> {
                     Some(bound) => unchecked.push(format!("anything beyond {bound}")),
                     None => others.push(omission),
                 },
-                Omission::IdleClients if self.extent != Extent::AllWithoutPauses => {
+                Omission::IdleClients
+                    if self.extent != Extent::AllWithoutPauses && can_choose_pace(self.names) =>
+                {
                     unchecked.push(PAUSES.to_owned());
                 }
-                Omission::Healing(_) => unchecked.push("liveness after faults".to_owned()),
+                Omission::Healing(_) => unchecked.push("recovery after faults".to_owned()),
                 Omission::LostMessages(name) => unchecked.push(format!("`{name}` after message loss")),
                 // The extent, an obligation or a warning stands for these.
                 Omission::Sampled
@@ -262,7 +291,10 @@ impl<'a> Scope<'a> {
             (Extent::All, _) => return None,
             (Extent::AllWithoutPauses, _) => "some executions with pauses between commands",
             (Extent::Depth(_), _) => "longer executions",
-            (Extent::Sample, _) => "all other executions; invariants at some steps of the sample",
+            (Extent::Sample, _) if self.job.is_verbose => {
+                "all other executions; invariants at some steps of the sample"
+            }
+            (Extent::Sample, _) => "all other executions",
             (_, Verdict::BudgetSpent(Budget::Time)) => "states beyond the time limit",
             (_, Verdict::BudgetSpent(Budget::States)) => "states beyond the limit",
             _ => "the remaining states",
@@ -296,6 +328,16 @@ impl<'a> Scope<'a> {
         listed(&parts)
     }
 
+    /// Describes the links of the job's own system.
+    fn network(&self) -> String {
+        let links = self.job.setup.scenario.system.links();
+        match links {
+            _ if self.report.is_weakened() => format!("checked on weaker links, which cover {links} ones"),
+            Links::Duplicating => "messages may be lost, repeated or reordered".to_owned(),
+            _ => format!("{links} links"),
+        }
+    }
+
     /// Names a property of whole runs.
     fn claim(&self, obligation: &Obligation) -> Option<String> {
         let name = &obligation.name;
@@ -304,7 +346,7 @@ impl<'a> Scope<'a> {
             Kind::CanFinish => format!("that `{name}` stays reachable"),
             Kind::Livelock => format!("that every fair run reaches `{name}`"),
             Kind::Liveness => format!("`{name}`"),
-            Kind::Healing => "liveness after faults".to_owned(),
+            Kind::Healing => "recovery after faults".to_owned(),
             _ => return None,
         })
     }

@@ -1,11 +1,12 @@
 //! The report of a job for people: its verdict, its scope, the next step, and the warnings that the user can act on.
 
+use framework::testing::Tracked;
 use search::{Conclusion, FinishAnswer, Omission, Query, Reduction, Report, Syntax, Verdict};
 use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 use trace::titles::Names;
 
-use super::scope::{PAUSES, Scope, listed_briefly};
+use super::scope::{PAUSES, Scope, can_choose_pace, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -28,6 +29,7 @@ pub struct Summary {
     /// The way into each trap, or the reason why traps were not ruled out.
     traps: Vec<String>,
     is_verbose: bool,
+    is_proof: bool,
     /// The way in which the report shows names.
     pub names: Names,
 }
@@ -54,13 +56,14 @@ impl Job {
             notes: Vec::new(),
             traps: Vec::new(),
             is_verbose: self.is_verbose,
+            is_proof: report.conclusion == Conclusion::Passed && report.results.verdict == Verdict::Exhausted,
             names,
         };
 
         let has_found_nothing = matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided)
             && !matches!(report.results.verdict, Verdict::GoalFound { .. });
         if has_found_nothing {
-            let scope = Scope::new(self, report);
+            let scope = Scope::new(self, report, names);
             summary.verdict = scope.verdict();
             summary.scope = scope.lines();
             summary.notes.extend(self.switches.note_on_lone_nodes(&self.nodes()));
@@ -70,7 +73,7 @@ impl Job {
         } else {
             summary.notes = self.of_finding(answer).assumptions();
             summary.notes.extend_from_slice(&report.notes);
-            summary.scope.extend(beyond_missed_goal(report));
+            summary.scope.extend(beyond_missed_goal(report, names));
         }
 
         if report.can_finish.iter().any(|(_, found)| !matches!(found.answer, FinishAnswer::Always { .. })) {
@@ -151,14 +154,14 @@ impl Job {
 }
 
 /// Returns the bounds beyond which a missed goal may lie, apart from those that the verdict names.
-fn beyond_missed_goal(report: &Report) -> Option<String> {
+fn beyond_missed_goal(report: &Report, names: Names) -> Option<String> {
     if !matches!(report.conclusion, Conclusion::GoalNotFound | Conclusion::Trapped) {
         return None;
     }
 
     let mut bounds =
         Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
-    if report.omissions.contains(&Omission::IdleClients) {
+    if report.omissions.contains(&Omission::IdleClients) && can_choose_pace(names) {
         bounds.push(PAUSES.to_owned());
     }
     (!bounds.is_empty()).then(|| format!("not checked: {}", bounds.join("; ")))
@@ -177,6 +180,17 @@ fn searched(report: &Report) -> String {
 }
 
 impl Summary {
+    /// Adds how far the search has got.
+    pub fn add_progress(&mut self, tracked: Tracked) {
+        // More of a search that has missed its subject may miss it again.
+        if !tracked.warnings.is_empty() && self.is_proof {
+            self.next_steps.clear();
+        }
+        let place = self.scope.iter().take_while(|line| !line.starts_with("not checked")).count();
+        self.scope.splice(place..place, tracked.lines);
+        self.warnings.splice(..0, tracked.warnings);
+    }
+
     /// Returns all lines. The verdict stays in one piece, and the other sentences are wrapped at `width` columns.
     pub fn lines(&self, report: &Report, width: usize) -> Vec<String> {
         [vec![one_line(&self.names.show(&self.verdict))], self.lines_after_verdict(report, width)].concat()

@@ -175,7 +175,7 @@ fn command<Request: Args>(lab: &dyn Lab, verb: &'static str, about: &'static str
 }
 
 fn parse<Request: FromArgMatches>(command: Command, args: &[OsString]) -> Result<Request, clap::Error> {
-    Request::from_arg_matches(&command.try_get_matches_from(args)?)
+    Request::from_arg_matches(&shell::parse(&mut { command }, args)?)
 }
 
 /// A command of the lab.
@@ -227,7 +227,7 @@ fn up_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
 }
 
 pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
-    let matches = up_command(lab, gateway).try_get_matches_from(args)?;
+    let matches = shell::parse(&mut up_command(lab, gateway), args)?;
     Ok(Up {
         lab: system(lab, &matches),
         given: given(lab, &matches),
@@ -250,7 +250,7 @@ pub(super) fn serve(
     gateway: Option<&dyn Gateway>,
     args: &[OsString],
 ) -> Result<Serve, clap::Error> {
-    let matches = serve_command(lab, gateway).try_get_matches_from(args)?;
+    let matches = shell::parse(&mut serve_command(lab, gateway), args)?;
     Ok(Serve {
         lab: system(lab, &matches),
         given: given(lab, &matches),
@@ -279,7 +279,7 @@ fn ask_command(lab: &dyn Lab) -> Command {
 }
 
 pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
-    let matches = ask_command(lab).try_get_matches_from(args)?;
+    let matches = shell::parse(&mut ask_command(lab), args)?;
     let mut ask = Ask::from_arg_matches(&matches)?;
     let own = own_options(&matches, &lab.options());
     ask.own = given(lab, &matches).into_iter().map(|name| (name.to_owned(), own[name].clone())).collect();

@@ -2,7 +2,7 @@
 
 use child::job::{Answer, Job, JobError};
 use explainer::Found;
-use framework::testing::Lab;
+use framework::testing::{Lab, Tracked};
 use search::{Disk, DiskError, QueryError, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
@@ -42,6 +42,7 @@ pub(super) fn run(
         }
     }
 
+    job.query.tracker = lab.tracker(&request.lab);
     let mut answer = match search(lab, request, &job, together) {
         Ok(answer) => answer,
         Err(JobError::Query(error)) => return failed(&error, console),
@@ -65,11 +66,35 @@ pub(super) fn run(
     } else if is_shared {
         notes.extend(together::lines(&answer.report.details.shares));
     }
+    if !request.implied.is_empty() {
+        let note = format!("searched a small system: {}", shell::line("", &request.implied).trim());
+        notes.push(note.clone());
+        summary.notes.push(note);
+    }
+    if let Some(tracked) = progress(&job, &answer, is_shared) {
+        notes.extend_from_slice(&tracked.lines);
+        answer.report.warnings.extend_from_slice(&tracked.warnings);
+        summary.add_progress(tracked);
+    }
     answer.report.notes.splice(..0, notes);
     answer.report.notes.extend(advised.next_steps(&answer.report, Syntax::Flags));
 
     let _noted = supervision.note_text(Activity::Report, "the report");
     Output { request, job: &job, answer: &answer, summary: &summary }.write(console, found)
+}
+
+/// Returns what the lab's tracker has seen, unless the search has found a failure.
+fn progress(job: &Job, answer: &Answer, is_shared: bool) -> Option<Tracked> {
+    let report = &answer.report;
+    let tracker = job.query.tracker.as_ref().filter(|_| report.failures().next().is_none())?;
+    let mut tracked = tracker.progress(report.details.systems > 1);
+
+    if is_shared || job.query.disk.as_ref().is_some_and(|disk| disk.resume) {
+        for line in tracked.lines.iter_mut().chain(&mut tracked.warnings) {
+            line.push_str(" (judged only by the states that this process has checked)");
+        }
+    }
+    Some(tracked)
 }
 
 fn search(

@@ -66,7 +66,7 @@ fn run(all: &[OsString], console: &mut Console<'_>) -> ExitCode {
             return run(&["help".into(), verb.into()], console);
         }
     }
-    let matches = match definition().try_get_matches_from(all) {
+    let matches = match shell::parse(&mut definition(), all) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };

@@ -26,7 +26,7 @@ pub fn main(protocol: &dyn Lab) -> std::process::ExitCode {
 }
 
 fn run(protocol: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    let matches = match definition(protocol).try_get_matches_from(args) {
+    let matches = match shell::parse(&mut definition(protocol), args) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };

@@ -236,7 +236,10 @@ fn the_report_covers_all_systems() {
     let report = dials(&["10", "many", "20"]).verbose().run();
     let text = report.to_string();
     assert!(report.is_ok() && text.contains("and exhausted 3"), "{text}");
-    assert!(text.contains("skipped 1 generated system; the first: `--size many` is not a u32"), "{text}");
+    assert!(
+        text.contains("skipped 1 generated system; the first: `--size many` is not a whole number"),
+        "{text}"
+    );
 
     assert_eq!(dials(&[]).strict().run().conclusion(), Conclusion::Vacuous);
     let report = dials(&["10", "20"]).max_states(4_000).accept_bound().strict().run();

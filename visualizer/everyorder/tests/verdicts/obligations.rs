@@ -242,7 +242,7 @@ fn healing_is_only_ever_sampled() {
         ]
     );
     assert!(report.to_string().lines().next().unwrap().contains("only sampled"), "{report}");
-    assert!(report.to_string().contains("liveness after faults (sampled)"), "{report}");
+    assert!(report.to_string().contains("recovery after faults (sampled)"), "{report}");
 
     let walks = check.clone().max_states(500).accept_bound();
     let stopped = walks.clone().guided(0).configure(|it| _ = it.delivery.timers(false));

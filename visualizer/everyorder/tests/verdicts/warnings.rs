@@ -97,7 +97,12 @@ fn a_pass_names_its_states_and_links() {
     for &links in Links::ALL {
         let report = Query::default().run(die().links(links).system()).unwrap();
         let summary = Check::new(die().links(links)).run().to_string();
-        assert!(summary.contains(&format!(" 4 states of 1 server on {links} links")), "{summary}");
+        let network =
+            if links == Links::Duplicating { "messages may be lost, repeated" } else { links.name() };
+        assert!(
+            summary.contains(" 4 states") && summary.contains(&format!("system: 1 server; {network}")),
+            "{summary}"
+        );
         assert_eq!(report.omissions.contains(&Omission::Links(links)), links != Links::Duplicating);
         assert!(report.to_string().contains(links.name()), "{report}");
     }

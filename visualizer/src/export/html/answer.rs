@@ -14,8 +14,8 @@ use super::super::markup::Escaped;
 use super::data::role;
 use super::source::Files;
 
-/// The room for a picture beside the diagram.
-const ROOM: Room = Room { width: 100, nodes: 9 };
+/// The room for a picture beside the diagram, in a window of 1,280 pixels.
+const ROOM: Room = Room { width: 78, nodes: 9 };
 /// The number of steps before and after the first one shown that have a picture.
 const AROUND: usize = 1_000;
 /// The width at which a source line is cut.

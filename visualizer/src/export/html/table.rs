@@ -125,7 +125,7 @@ fn start(model: &Model, node: usize, out: &mut Output) -> fmt::Result {
     }
     for message in trace::model::pending::messages(model, node, 0).iter().filter(|it| it.arrived.is_empty()) {
         let content = model.message(message.id);
-        let text = label::full(model.pool(), content.value, TEXT_MAX);
+        let text = label::shown(model.pool(), content.value, TEXT_MAX);
         write!(out, "<li>on its way: {} from {}</li>", Escaped(&text), Escaped(&content.from))?;
     }
     writeln!(out, "</ul>")

@@ -10,11 +10,33 @@ use crate::model::line::{Line, Role};
 const LABEL_MAX: usize = 20;
 const TEXT_MAX: usize = 32;
 const CELL_MAX: usize = 8;
-/// The columns that cells get even if texts are cut for them.
-const CELLS_MIN: usize = 16;
+/// The columns that cells get even if texts have to give way for them.
+const CELLS_MIN: usize = 18;
 
 /// The label of the line with the disk of the node above.
 pub(super) const DISK: &str = "  on disk";
+
+/// The label of the line with the later row of the node above.
+pub(super) const AFTERWARDS: &str = "  afterwards";
+
+/// All of a table but its rows.
+pub(super) struct Frame<'a> {
+    pub(super) caption: &'a str,
+    pub(super) legend: &'a str,
+    /// The number of nodes that are left out.
+    pub(super) hidden: usize,
+    /// The numbers of the cells that are shown before any other.
+    pub(super) named: &'a [u64],
+    /// Whether a text that does not fit moves below the table. A part of `{1,2}→{2,3}` would read as another value.
+    pub(super) keeps_texts_whole: bool,
+}
+
+/// A column that has something to show.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Heading<'a> {
+    name: &'a str,
+    has_cells: bool,
+}
 
 /// One line of a table.
 pub(super) struct Entry {
@@ -33,6 +55,10 @@ fn column<'a>(row: Option<&'a Row>, name: &str) -> Option<&'a Column> {
 }
 
 impl Entry {
+    fn text(&self, name: &str) -> &str {
+        column(self.row.as_ref(), name).map_or("", |column| &column.text)
+    }
+
     fn cells(&self, name: &str) -> &[Cell] {
         column(self.row.as_ref(), name).map_or(&[], |column| &column.cells)
     }
@@ -44,12 +70,8 @@ impl Entry {
 }
 
 /// A table for each group, one below the other. The number of hidden nodes and the legend follow in one line.
-pub(super) fn lines(
-    caption: &str,
-    groups: &[Vec<Entry>],
-    (legend, hidden): (&str, usize),
-    width: usize,
-) -> Vec<Line> {
+pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> Vec<Line> {
+    let Frame { caption, hidden, .. } = *frame;
     let label = |entry: &Entry| {
         let name = Line::of(Role::Node, &entry.label).fit(LABEL_MAX, "…");
         Line::of(Role::Strong, if entry.acts { "> " } else { "  " }).joined(name)
@@ -59,10 +81,15 @@ pub(super) fn lines(
     for group in groups {
         let heading = Line::of(Role::Dim, if all.is_empty() { caption } else { "" });
         let mut lines: Vec<Line> = [heading].into_iter().chain(group.iter().map(label)).collect();
-        for block in blocks(group, width.saturating_sub(start)) {
+
+        // The padding of the last column needs no room.
+        let room = (width + 1).saturating_sub(start);
+        let mut headings = headings(group);
+        let below = if frame.keeps_texts_whole { overflow(group, &mut headings, room) } else { Vec::new() };
+        for block in blocks(group, &headings, frame.named, room) {
             let at = lines.iter().map(Line::width).fold(start, usize::max);
             // A column needs room for its heading, unless it is the first.
-            if at > start && at + block[0].width() > width {
+            if at > start && at + block[0].width() > width + 1 {
                 break;
             }
             for (line, part) in lines.iter_mut().zip(block) {
@@ -79,37 +106,107 @@ pub(super) fn lines(
             entry.disk.iter().for_each(|disk| line.push(Role::Dim, format!("{lead}{disk}")));
         }
         all.extend(lines.into_iter().map(Line::trim_end));
+        all.extend(below.iter().flat_map(|name| listed(group, name, width)));
     }
     let more = (hidden > 0).then(|| format!("and {}", count(hidden, "more node")));
-    let has_cells =
-        |entry: &Entry| entry.row.iter().flat_map(|row| row.iter()).any(|it| !it.cells.is_empty());
-    let legend =
-        (!legend.is_empty() && groups.iter().flatten().any(has_cells)).then(|| format!("key: {legend}"));
+    let legend = key(frame.legend, groups);
     let last = more.into_iter().chain(legend).reduce(|more, legend| format!("{more}; {legend}"));
     all.extend(last.map(|last| Line::of(Role::Dim, format!("  {last}"))));
     all.iter().map(|line| line.clone().trim_end().fit(width, "…")).collect()
 }
 
-/// The columns that have something to show, each as a heading and a part for every entry.
-fn blocks(group: &[Entry], width: usize) -> Vec<Vec<Line>> {
-    let mut names: Vec<(&str, bool)> = Vec::new();
+/// The legend without the letters that no cell has; `None` if there are no cells.
+fn key(legend: &str, groups: &[Vec<Entry>]) -> Option<String> {
+    let columns = groups.iter().flatten().flat_map(|entry| entry.row.iter().flat_map(|row| row.iter()));
+    let cells = Vec::from_iter(columns.flat_map(|column| &column.cells));
+    let is_needed = |(place, part): &(usize, &str)| match part.as_bytes() {
+        [letter @ b'A'..=b'Z', b' ', ..] if *place > 0 => {
+            cells.iter().any(|cell| cell.text.as_bytes().contains(letter))
+        }
+        _ => true,
+    };
+
+    let parts = Vec::from_iter(legend.split("; ").enumerate().filter(is_needed).map(|(_, part)| part));
+    (!legend.is_empty() && !cells.is_empty()).then(|| format!("key: {}", parts.join("; ")))
+}
+
+fn headings(group: &[Entry]) -> Vec<Heading<'_>> {
+    let mut headings = Vec::new();
     let columns = || group.iter().flat_map(|entry| entry.row.iter().flat_map(|row| row.iter()));
     for Column { name, .. } in columns() {
         let same = || columns().filter(|other| other.name == *name);
-        let has_cells = same().any(|column| !column.cells.is_empty());
-        if (has_cells || same().any(|column| !column.text.is_empty())) && !names.contains(&(name, has_cells))
+        let heading = Heading { name, has_cells: same().any(|column| !column.cells.is_empty()) };
+        if (heading.has_cells || same().any(|column| !column.text.is_empty())) && !headings.contains(&heading)
         {
-            names.push((name, has_cells));
+            headings.push(heading);
         }
     }
-    let of_texts = names.iter().filter(|(_, has_cells)| !has_cells);
-    let taken: usize =
-        of_texts.filter_map(|(name, _)| texts(group, name).iter().map(Line::width).max()).sum();
-    let room = width.saturating_sub(taken) / names.iter().filter(|(_, has_cells)| *has_cells).count().max(1);
-    let block = |(name, has_cells): &(&str, bool)| {
-        if *has_cells { cells(group, name, room.max(CELLS_MIN)) } else { texts(group, name) }
+    headings
+}
+
+fn widest(lines: &[Line]) -> usize {
+    lines.iter().map(Line::width).max().unwrap_or_default()
+}
+
+/// Removes the columns of texts that would be cut, the last ones first, and returns their names.
+fn overflow<'a>(group: &[Entry], headings: &mut Vec<Heading<'a>>, room: usize) -> Vec<&'a str> {
+    let is_long = |name| group.iter().any(|entry| Line::plain(entry.text(name)).width() > TEXT_MAX);
+    let mut below = Vec::from_iter(headings.extract_if(.., |it| !it.has_cells && is_long(it.name)));
+
+    let least = |heading: &Heading<'_>| match heading.has_cells {
+        true => widest(&cells(group, heading.name, &[], usize::MAX)).min(CELLS_MIN),
+        false => widest(&texts(group, heading.name)),
     };
-    names.iter().map(block).collect()
+    while headings.iter().map(least).sum::<usize>() > room
+        && let Some(last) = headings.iter().rposition(|heading| !heading.has_cells)
+    {
+        below.insert(0, headings.remove(last));
+    }
+    below.iter().map(|heading| heading.name).collect()
+}
+
+/// A column below the table: `voters: {1,2} at server1; {1,2}→{2,3} at server2, server3`.
+fn listed(group: &[Entry], name: &str, width: usize) -> Vec<Line> {
+    let mut owners: Vec<(&str, Vec<String>)> = Vec::new();
+    for (place, entry) in group.iter().enumerate().filter(|(_, entry)| entry.row.is_some()) {
+        let text = entry.text(name);
+        let owner = match group[..place].last().filter(|_| entry.label == AFTERWARDS) {
+            Some(earlier) if earlier.text(name) == text => continue,
+            Some(earlier) => format!("{} afterwards", earlier.label),
+            None if text.is_empty() => continue,
+            None => entry.label.clone(),
+        };
+        match owners.iter_mut().find(|(known, _)| *known == text) {
+            Some((_, nodes)) => nodes.push(owner),
+            None => owners.push((text, vec![owner])),
+        }
+    }
+
+    let mut lines = Vec::new();
+    let mut line = Line::of(Role::Dim, format!("  {name}:"));
+    for (place, (text, nodes)) in owners.iter().enumerate() {
+        let text = if text.is_empty() { "none" } else { text };
+        let end = if place + 1 < owners.len() { ";" } else { "" };
+        let part = Line::plain(format!(" {text}")).with(Role::Dim, format!(" at {}{end}", nodes.join(", ")));
+        if place > 0 && line.width() + part.width() > width {
+            lines.push(std::mem::replace(&mut line, Line::plain("   ")));
+        }
+        line.append(part);
+    }
+    lines.push(line);
+    lines
+}
+
+/// The columns, each as a heading and a part for every entry.
+fn blocks(group: &[Entry], headings: &[Heading<'_>], named: &[u64], width: usize) -> Vec<Vec<Line>> {
+    let of_texts = headings.iter().filter(|heading| !heading.has_cells);
+    let taken: usize = of_texts.map(|heading| widest(&texts(group, heading.name))).sum();
+    let room =
+        width.saturating_sub(taken) / headings.iter().filter(|heading| heading.has_cells).count().max(1);
+    let block = |Heading { name, has_cells }: &Heading<'_>| {
+        if *has_cells { cells(group, name, named, room.max(CELLS_MIN)) } else { texts(group, name) }
+    };
+    headings.iter().map(block).collect()
 }
 
 fn texts(group: &[Entry], name: &str) -> Vec<Line> {
@@ -125,8 +222,8 @@ fn texts(group: &[Entry], name: &str) -> Vec<Line> {
     [heading].into_iter().chain(group.iter().map(part)).collect()
 }
 
-/// The last cells that fit, below their numbers.
-fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
+/// The cells that fit, below their numbers: the `named` ones, and then the last ones.
+fn cells(group: &[Entry], name: &str, named: &[u64], room: usize) -> Vec<Line> {
     let all = || group.iter().flat_map(|entry| entry.cells(name));
     let text = |cell: &Cell| format!("[{}]", Line::plain(&cell.text).fit(CELL_MAX, "…").text());
     let slot = |number: u64| {
@@ -142,11 +239,18 @@ fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
     let heading = Line::of(Role::Dim, name).fit(TEXT_MAX, "…");
     let mut left = room.saturating_sub(heading.width() + 1);
     let numbers: BTreeSet<u64> = all().map(|cell| cell.number).collect();
+    if numbers.iter().map(|number| slot(*number)).sum::<usize>() > left {
+        // Dots may follow each named cell.
+        left = left.saturating_sub(numbers.iter().rev().skip(1).filter(|it| named.contains(it)).count());
+    }
     let fits = |number: &u64| left.checked_sub(slot(*number)).map(|rest| left = rest).is_some();
-    let mut shown: Vec<u64> = numbers.into_iter().rev().take_while(fits).collect();
-    shown.reverse();
+    let (first, others): (Vec<u64>, Vec<u64>) =
+        numbers.iter().rev().partition(|number| named.contains(number));
+    let shown: BTreeSet<u64> = first.into_iter().chain(others).take_while(fits).collect();
+    let has_gap = |number: u64| numbers.range(number..).nth(1).is_some_and(|next| !shown.contains(next));
+
     let (indent, mut at) = (heading.width(), heading.width());
-    let is_cut = |entry: &Entry| entry.cells(name).iter().any(|cell| !shown.contains(&cell.number));
+    let is_cut = |entry: &Entry| entry.cells(name).first().is_some_and(|cell| !shown.contains(&cell.number));
     let dots =
         |entry: &Entry| Line::of(Role::Dim, format!("{:>indent$}", if is_cut(entry) { "…" } else { "" }));
     let mut lines: Vec<Line> = [heading].into_iter().chain(group.iter().map(dots)).collect();
@@ -160,11 +264,18 @@ fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
             line.push_hued(role, cell.hue, text(cell));
             line.push(if is_changed { role } else { Role::Good }, if cell.ticked { "✓" } else { "" });
             line.push(role, if is_changed { "*" } else { "" });
+
+            let next = entry.cells(name).iter().find(|cell| cell.number > number);
+            line.push(
+                Role::Dim,
+                if next.is_some_and(|next| !shown.contains(&next.number)) { "…" } else { "" },
+            );
         }
-        at += slot(number);
+        at += slot(number) + usize::from(has_gap(number));
     }
+    let is_hidden = |entry: &Entry| entry.cells(name).iter().all(|cell| !shown.contains(&cell.number));
     for (line, entry) in lines[1..].iter_mut().zip(group) {
-        if let Some(last) = entry.cells(name).last().filter(|last| !shown.contains(&last.number)) {
+        if let Some(last) = entry.cells(name).last().filter(|_| is_hidden(entry)) {
             *line = dots(entry).with(Role::Dim, format!(" ends at {}", last.number));
         }
     }

@@ -82,3 +82,23 @@ fn a_malformed_picture_counts_as_missing_and_a_short_one_is_filled() {
     );
     assert_eq!(text(&Model::new(file).picture(0, ROOM)), "at the start  a\\u{1b}\n  server1     b\\n");
 }
+
+#[test]
+fn at_any_width_no_text_is_cut_and_the_named_cell_is_shown() {
+    let voters = "{1,2,3}→{3,4,5}";
+    let mut file = with_rows(|node| {
+        let log = (1..=10 + node).map(|index| Cell::at(index, if index == 4 { "1J" } else { "1" }));
+        Row::new().text("role", "follower").cells("log", log).text("voters", voters)
+    });
+    file.verdict.reason = "server1 committed index 4, too early".to_owned();
+    let model = Model::new(file);
+
+    for width in 40..110 {
+        let table = text(&model.picture(0, Room { width, ..ROOM }));
+        assert!(table.contains(voters) && !table.replace(voters, "").contains('{'), "{table}");
+        assert_eq!(table.matches("[1J]").count(), 3, "{table}");
+    }
+    insta::assert_snapshot!(
+        [56, 72].map(|width| text(&model.picture(0, Room { width, ..ROOM }))).join("\n\n")
+    );
+}

@@ -47,7 +47,7 @@ pub fn narrowed(model: &Model, blamed: &[Blamed], step: usize, max: usize) -> Ve
 }
 
 fn fits(model: &Model, value: ValueId, max: usize) -> bool {
-    label::full(model.pool(), value, max.saturating_add(1)).chars().count() <= max
+    label::shown(model.pool(), value, max.saturating_add(1)).chars().count() <= max
 }
 
 /// The path from a value to the first part that differs from another value and is not longer than `max`.

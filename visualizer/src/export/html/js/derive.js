@@ -13,6 +13,8 @@
       if (kindOf(id) === null) { text += data.pool[id]; return; }
       const [kind, items, name] = data.pool[id];
       const named = kind === 'record' && items[0][0] !== '0';
+      const inner = kind === 'record' && !named && items.length === 1 ? items[0][1] : null;
+      if (inner !== null && (kindOf(inner) === 'record' ? data.pool[inner][2] : data.pool[inner]) === name) { write(inner); return; }
       const brackets = { some: ['Some(', ')'], list: '[]', tuple: '()', map: '{}', record: [name + '(', ')'] };
       const [open, close] = named ? [name + ' { ', ' }'] : brackets[kind];
       text += open;
@@ -190,14 +192,14 @@
       const own = listed.filter(([id]) => data.messages[id][2] === name);
       const open = own.filter(flies);
       const arrived = own.length - open.length;
-      if (!open.length && !timers.length) { idle.push(name + (arrived ? ' (' + arrived + ' arrived)' : '')); continue; }
-      const counts = [count(open.length, 'message'), count(timers.length, 'timer'), arrived && arrived + ' arrived (A)'];
+      if (!open.length && !timers.length) { idle.push(name + (arrived ? ' (' + arrived + ' delivered)' : '')); continue; }
+      const counts = [count(open.length, 'message'), count(timers.length, 'timer'), arrived && arrived + ' delivered (A shows them)'];
       rows.push([0, [['node', name], ['dim', ' ' + counts.filter(Boolean).join(', ')]], null]);
       const senders = new Set();
       for (const [id, at, next] of open.slice(0, MESSAGES_MAX)) {
         const [value, from, , off] = data.messages[id];
-        rows.push([2, [['added', at === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + origin(at)],
-          ['cause', next ? ' →' + number(next) : '']], at]);
+        rows.push([2, [['added', at === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' from ' + from + ', sent at ' + origin(at)],
+          ['cause', next ? ', arrives at ' + number(next) : '']], at]);
         const queued = data.queued && senders.has(from) ? 'an earlier message from ' + from + ' must arrive first' : null;
         const why = refusal ?? queued ?? (step >= data.stage ? off : null);
         if (why) note(4, 'bad', 'cannot: ' + why);
@@ -206,7 +208,7 @@
       if (open.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (open.length - MESSAGES_MAX) + ' more');
       for (const [place, [value, length, set]] of timers.entries()) {
         rows.push([2, [['added', set === step && step > 0 ? '*t ' : 't '], ['label', full(value, 200)], ['', ' ' + length],
-          ['dim', ' set@' + origin(set)]], set]);
+          ['dim', ' set at ' + origin(set)]], set]);
         if (waits[place]) note(4, 'bad', 'cannot: ' + waits[place]);
       }
     }
@@ -218,7 +220,7 @@
     if (data.caveat) note(0, 'bad', data.caveat);
     if (idle.length) note(0, 'dim', 'nothing new for ' + idle.join(', '));
     note(0, '', '');
-    note(0, 'dim', 'm message  t timer  * new at this step  s1@7 sent by s1 at 7');
+    note(0, 'dim', 'm message  t timer  * new at this step');
     return rows;
   }
 
