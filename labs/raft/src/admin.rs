@@ -107,7 +107,7 @@ impl AdminParser {
         let all = Self::servers(&commands)?;
         if let Some(unknown) = all.iter().find(|server| server.number().is_none_or(|number| number > count)) {
             return Err(format!(
-                "`--admin {text}` names {unknown}, but there are {count} servers; give more with `--spare`"
+                "`--admin {text}` names {unknown}, but there are {count} servers; add it with `--spare`, and with `LEARN` before it becomes a voter"
             ));
         }
         Workload::parse(Self, commands).map(Some).map_err(|error| error.to_string())
@@ -117,7 +117,14 @@ impl AdminParser {
 impl CommandParser<AdminCommand, AdminResponse> for AdminParser {
     fn command(&self, text: &str) -> Result<AdminCommand, String> {
         let (name, argument) = text.split_once(':').unwrap_or((text, ""));
-        Ok(match name {
+        if argument.contains(':') {
+            return Err(format!(
+                "`{text}` is more than one command; separate them with `;`, as in `LEARN:4;CHANGE:1,2,4`"
+            ));
+        }
+
+        let name = name.to_uppercase();
+        Ok(match name.as_str() {
             "TRANSFER" => AdminCommand::TransferLeadership(server(argument)?),
             "LEARN" => AdminCommand::AddLearner(server(argument)?),
             "FORGET" => AdminCommand::RemoveLearner(server(argument)?),
@@ -146,7 +153,7 @@ impl CommandParser<AdminCommand, AdminResponse> for AdminParser {
 }
 
 fn server(number: &str) -> Result<Address, String> {
-    match number.trim().parse() {
+    match number.trim().trim_start_matches("server").parse() {
         Ok(number @ 1..) => Ok(Address::server(number)),
         _ => Err(format!("`{number}` is not the number of a server, such as 4")),
     }

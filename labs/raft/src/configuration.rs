@@ -45,6 +45,12 @@ impl Configuration {
     }
 }
 
+/// `{1,2}`: a set of servers by their numbers.
+pub(crate) fn numbers(servers: &BTreeSet<Address>) -> String {
+    let names = servers.iter().map(|server| server.to_string().replace("server", ""));
+    format!("{{{}}}", Vec::from_iter(names).join(","))
+}
+
 /// `{server1, server2}`, `{server1} → {server2}` for a joint one, and then ` with learners {server3}`.
 impl fmt::Display for Configuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -92,9 +92,9 @@ pub fn add_servers<D: Design>(
     count: u16,
     options: &Options,
 ) -> Result<Vec<Address>, SystemError> {
-    system.set_picture(picture::picture::<D::Server>());
     let servers = server_addresses(count);
     let (group, spare) = servers.split_at(usize::from(members).min(servers.len()));
+    system.set_picture(picture::picture::<D::Server>(group));
     for own in group {
         system.add(*own, design.server(*own, group, options))?;
     }

@@ -68,7 +68,7 @@ type First = (MemberChange, bool);
 const TRIES: usize = 200;
 
 /// The parameters of one system.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Plan {
     /// The number of initial members.

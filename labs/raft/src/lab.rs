@@ -1,13 +1,18 @@
 //! Builds systems of this lab for the `lab` command.
 
+mod changes;
+
+use std::sync::Arc;
+
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, CommandParser, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate,
-    Scenario, Summary, System,
+    Scenario, Summary, System, Tracker,
 };
 
+use self::changes::Changes;
 use crate::admin::AdminParser;
 use crate::design::{Handout, Reconfigurable, add_servers};
 use crate::inspect::{Inspect, Role};
@@ -16,7 +21,7 @@ use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{Group, Scope, Topic, lease_guidance, lease_rules, some_leader, term_above};
-use crate::preset::{part, preset};
+use crate::preset::{part, preset, small_system};
 use crate::server::RaftServer;
 
 /// Lab 3 as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
@@ -59,13 +64,16 @@ impl Lab for Raft {
             },
             LabOption {
                 name: "spare",
-                help: "The number of spare servers that can be added (part 8)",
+                help: "Number of further servers that can join (part 8)",
                 default: "0",
             },
             LabOption {
                 name: "admin",
-                help: "The commands of an administrator, such as \"LEARN:4;CHANGE:1,2,4\"; also RETAIN:1,2, FORGET:4, \
-                       TRANSFER:2, CONFIG; a | begins those of another administrator (parts 7 and 8)",
+                help: "A membership change, such as \"LEARN:4;CHANGE:1,2,4\"\n\n\
+                       These are the commands of an administrator (parts 7 and 8). LEARN:4 adds server4 as a learner, and \
+                       FORGET:4 removes it. CHANGE:1,2,4 makes these servers the voters; RETAIN:1,2 also keeps the others as \
+                       learners. TRANSFER:2 transfers leadership, and CONFIG reads the configuration. A | begins the commands of \
+                       another administrator",
                 default: "",
             },
             LabOption {
@@ -124,6 +132,23 @@ impl Lab for Raft {
 
     fn preset(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
         preset(given)
+    }
+
+    fn small_system(&self, given: &LabOptions) -> &'static [(&'static str, Option<&'static str>)] {
+        small_system(given)
+    }
+
+    fn tracker(&self, options: &LabOptions) -> Option<Arc<dyn Tracker>> {
+        // The methods of `Inspect` that are about the log need not be written yet.
+        if part(options) == Ok(Some(2)) {
+            return None;
+        }
+
+        let parsed = |admin| commands(admin).filter_map(|text| AdminParser.command(text).ok()).collect();
+        let admins = Vec::from_iter(options.own.get("admin")?.split('|').map(parsed));
+        let members = (1..=options.servers.unwrap_or(3)).map(Address::server).collect();
+        let has_spare = options.own("spare").is_ok_and(|spare: u16| spare > 0);
+        Some(Arc::new(Changes::new(&members, has_spare, &admins)?))
     }
 
     fn default_workload(&self) -> Option<&'static str> {
@@ -287,7 +312,7 @@ fn commands(admin: &str) -> impl Iterator<Item = &str> {
 }
 
 fn members_stay(admin: &str) -> bool {
-    commands(admin).all(|command| command.starts_with("TRANSFER"))
+    commands(admin).all(|command| command.to_uppercase().starts_with("TRANSFER"))
 }
 
 /// A bound is made without the options, so it covers the servers of part 9 too.

@@ -39,3 +39,18 @@ pub(crate) fn preset(given: &LabOptions) -> Vec<(&'static str, String)> {
     });
     preset
 }
+
+/// Returns the options of an exhaustive search of part 8: with three voters and a client, it would not even reach C<sub>old,new</sub>.
+pub(crate) fn small_system(given: &LabOptions) -> &'static [(&'static str, Option<&'static str>)] {
+    match part(given) {
+        Ok(Some(8)) => &[
+            ("servers", Some("2")),
+            ("spare", Some("1")),
+            ("clients", Some("0")),
+            ("admin", Some("LEARN:3;CHANGE:1,3")),
+            ("max-term", Some("1")),
+            ("reduce", None),
+        ],
+        _ => &[],
+    }
+}

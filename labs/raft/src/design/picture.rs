@@ -1,19 +1,21 @@
 //! The picture of the servers in a failure: their logs side by side, as in Figures 7 and 8 of the paper.
 
-use std::collections::BTreeSet;
-
 use framework::testing::picture::{Cell, Picture, Row};
 use framework::{Address, Node};
 
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, numbers};
 use crate::inspect::{EntryKind, Inspect, Role};
 
-/// Returns the picture of the servers of type `N`.
-pub(super) fn picture<N: Node + Inspect>() -> Picture {
-    Picture::of(|server: &N| row(server)).with_legend("[2] an entry of term 2; ✓ the commit index")
+/// A table leaves out the letters that none of its cells has.
+const LEGEND: &str = "[2] term 2; ✓ commit index; L learner change; J C_old,new; C C_new";
+
+/// Returns the picture of the servers of type `N`, of which `members` are the first voters.
+pub(super) fn picture<N: Node + Inspect>(members: &[Address]) -> Picture {
+    let first = Configuration::of(members.iter().copied());
+    Picture::of(move |server: &N| row(server, &first)).with_legend(LEGEND)
 }
 
-fn row(server: &dyn Inspect) -> Row {
+fn row(server: &dyn Inspect, first: &Configuration) -> Row {
     let role = match server.role() {
         Role::Follower => "follower",
         Role::PreCandidate => "pre-candidate",
@@ -26,7 +28,12 @@ fn row(server: &dyn Inspect) -> Row {
     });
     let cell = |index: u64| {
         let entry = server.entry(index)?;
-        let kind = if matches!(entry.kind, EntryKind::Configuration(_)) { " conf" } else { "" };
+        let kind = match entry.kind {
+            EntryKind::Configuration(configuration) => {
+                letter(configuration, before(server, index).unwrap_or(first))
+            }
+            EntryKind::Command(_) | EntryKind::Noop => "",
+        };
         let cell = Cell::at(index, format!("{}{kind}", entry.term));
         Some(cell.hue(entry.term).ticked(index == server.commit_index()))
     };
@@ -37,6 +44,7 @@ fn row(server: &dyn Inspect) -> Row {
         log.iter().any(|cell| cell.is_ticked) || snapshot.as_ref().is_some_and(|text| text.ends_with('✓'));
     // A commit index that is far back, or beyond the log, has no cell.
     let commit = Some(server.commit_index()).filter(|index| *index > 0 && !is_ticked);
+    let learners = server.configuration().map(|it| &it.learners).filter(|learners| !learners.is_empty());
     Row::new()
         .text("role", role)
         .text("term", server.current_term())
@@ -44,17 +52,32 @@ fn row(server: &dyn Inspect) -> Row {
         .text("commit", commit.map(|index| index.to_string()).unwrap_or_default())
         .text("snapshot", snapshot.unwrap_or_default())
         .cells("log", log)
-        .text("configuration", server.configuration().map(brief).unwrap_or_default())
+        .text("voters", server.configuration().map(voters).unwrap_or_default())
+        .text("learners", learners.map(numbers).unwrap_or_default())
 }
 
-/// `{1,2}→{2,3} learners {4}`.
-fn brief(configuration: &Configuration) -> String {
-    let set = |servers: &BTreeSet<Address>| {
-        let names = servers.iter().map(|server| server.to_string().replace("server", ""));
-        format!("{{{}}}", names.collect::<Vec<_>>().join(","))
-    };
-    let Configuration { voters, outgoing, learners, .. } = configuration;
-    let old = if outgoing.is_empty() { String::new() } else { format!("{}→", set(outgoing)) };
-    let learners = if learners.is_empty() { String::new() } else { format!(" learners {}", set(learners)) };
-    format!("{old}{}{learners}", set(voters))
+/// Returns the configuration that precedes an entry in a server's log.
+fn before(server: &dyn Inspect, index: u64) -> Option<&Configuration> {
+    let mut entries = (1..index).rev().map_while(|earlier| server.entry(earlier));
+    let in_log = entries.find_map(|entry| match entry.kind {
+        EntryKind::Configuration(configuration) => Some(configuration),
+        EntryKind::Command(_) | EntryKind::Noop => None,
+    });
+    in_log.or_else(|| server.snapshot().filter(|it| it.last_included_index < index)?.configuration)
+}
+
+fn letter(configuration: &Configuration, before: &Configuration) -> &'static str {
+    if configuration.is_joint() {
+        "J"
+    } else if !before.is_joint() && before.voters == configuration.voters && before != configuration {
+        "L"
+    } else {
+        "C"
+    }
+}
+
+/// `{1,2}`, or `{1,2}→{2,3}`.
+fn voters(configuration: &Configuration) -> String {
+    let new = numbers(&configuration.voters);
+    if configuration.is_joint() { format!("{}→{new}", numbers(&configuration.outgoing)) } else { new }
 }

@@ -5,7 +5,7 @@ use framework::{Address, Node};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_quorum, shortfall};
 
 /// No two servers lead in the same term. (Figure 3, Election Safety, for leaders at the same time)
 pub fn election_safety<N: Node + Inspect>() -> Predicate {
@@ -57,9 +57,11 @@ pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                     (_, None) => format!("{voter} has not voted"),
                 })
                 .collect();
+            let mut possible = configuration.members();
+            possible.retain(|voter| against.iter().all(|(other, _)| other != voter));
             let reason = format!(
-                "{leader} is leader in term {term} without the votes of a majority of {}: {}",
-                group.name(configuration),
+                "{leader} is leader in term {term}, and can have the votes of {}: {}",
+                shortfall(configuration, &possible),
                 votes.join(", ")
             );
             let outcome = Outcome::fails(reason).blaming(leader, "role");

@@ -3,7 +3,9 @@
 use framework::testing::{Outcome, Predicate};
 use framework::{Address, Node};
 
+use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
+use crate::predicates::quorum::shortfall;
 use crate::predicates::{Group, common_indexes, describe, describe_at, has_entry, term_at};
 
 /// Applied entries are committed, and committed entries are in the log.
@@ -142,12 +144,12 @@ pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 .filter(|(_, other)| !has_entry(other.as_ref(), index, term))
                 .map(|(address, _)| address)
                 .collect();
-            let names: Vec<String> = without.iter().map(ToString::to_string).collect();
+            let holders = Group::holders(servers, index, term);
             let reason = format!(
-                "{server} treats index {index} as committed ({}), but of {} it is not in the logs of {}",
+                "{server} treats index {index} ({}) as committed; it is in the logs of {}: {}",
                 describe_at(node, index),
-                group.name(configuration),
-                names.join(", ")
+                numbers(&holders),
+                shortfall(configuration, &holders)
             );
             let outcome = Outcome::fails(reason).blaming(server, "commit_index");
             return without.iter().fold(outcome, |outcome, other| outcome.blaming(**other, "log"));

@@ -6,7 +6,7 @@ use framework::{Address, Node};
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
-use crate::predicates::quorum::{configurations, is_quorum};
+use crate::predicates::quorum::{configurations, is_quorum, shortfall};
 use crate::predicates::{Group, has_entry, term_at};
 
 /// The number of equal configurations in a row that shows a leader in a loop. A few may answer repeated requests, or begin new terms.
@@ -53,11 +53,9 @@ pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>)
                     continue;
                 }
                 let holders = Group::holders(servers, index, entry.term);
-                let holders: Vec<String> = holders.iter().map(Address::to_string).collect();
                 return Outcome::fails(format!(
-                    "{server} has another configuration at index {newest}, but the one before, {configuration} at index {index}, is \
-                     only in the logs of {}, which is not enough for it",
-                    holders.join(", ")
+                    "{server} has a configuration at index {newest} before the one at index {index} is committed, which is on {}",
+                    shortfall(configuration, &holders)
                 ))
                 .blaming(server, "log");
             }

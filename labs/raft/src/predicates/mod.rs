@@ -53,6 +53,7 @@ pub use membership::{
 };
 pub use persistence::{durable_state_is_current, durable_state_survives};
 pub use progress::describe_shape;
+pub(crate) use quorum::configurations;
 pub use read::reads_need_a_majority;
 pub use snapshot::{
     logs_are_compacted, snapshot_in_order, snapshot_is_persisted, snapshots_agree, snapshots_never_get_older,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use framework::{Address, Node};
 
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, numbers};
 use crate::inspect::{EntryKind, Inspect};
 use crate::predicates::{Group, Seen};
 
@@ -24,6 +24,28 @@ pub(crate) fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address)
         }
     }
     false
+}
+
+/// Counts servers that are no quorum against each set of voters: `3 of 3 new voters {3,4,5}, but only 1 of 3 old voters {1,2,3}`.
+pub(crate) fn shortfall(configuration: &Configuration, servers: &BTreeSet<Address>) -> String {
+    let is_enough = |voters| is_majority(voters, |voter| servers.contains(&voter));
+    let count = |voters: &BTreeSet<Address>, kind: &str| {
+        let count = voters.intersection(servers).count();
+        format!("{count} of {} {kind} {}", voters.len(), numbers(voters))
+    };
+
+    let Configuration { voters, outgoing, .. } = configuration;
+    if !configuration.is_joint() {
+        return format!("only {}", count(voters, "voters"));
+    }
+
+    let new = count(voters, "new voters");
+    let old = count(outgoing, "old voters");
+    match (is_enough(voters), is_enough(outgoing)) {
+        (true, _) => format!("{new}, but only {old}"),
+        (_, true) => format!("{old}, but only {new}"),
+        _ => format!("only {old}, and only {new}"),
+    }
 }
 
 /// Returns all configurations in a log with the indexes of their entries, from the newest back. That of the snapshot is the
@@ -152,13 +174,25 @@ impl<N: Node + Inspect> Group<N> {
         let have = servers.iter().filter(|(_, server)| super::has_entry(server.as_ref(), index, term));
         have.map(|(address, _)| *address).collect()
     }
+}
 
-    /// Describes a configuration: `3 servers` if it is the first one of the group.
-    pub(crate) fn name(&self, configuration: &Configuration) -> String {
-        if *configuration == self.bootstrap {
-            format!("{} servers", configuration.voters.len())
-        } else {
-            configuration.to_string()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_missing_majority_comes_last_and_others_do_not_count() {
+        let set = |numbers: &[u16]| BTreeSet::from_iter(numbers.iter().copied().map(Address::server));
+        let simple = Configuration::of(set(&[3, 4, 5]));
+        let joint = Configuration { outgoing: set(&[1, 2, 3]), ..simple.clone() };
+
+        assert_eq!(shortfall(&simple, &set(&[1, 3])), "only 1 of 3 voters {3,4,5}");
+        for (servers, expected) in [
+            ([3, 4, 5], "3 of 3 new voters {3,4,5}, but only 1 of 3 old voters {1,2,3}"),
+            ([1, 2, 4], "2 of 3 old voters {1,2,3}, but only 1 of 3 new voters {3,4,5}"),
+            ([1, 4, 6], "only 1 of 3 old voters {1,2,3}, and only 1 of 3 new voters {3,4,5}"),
+        ] {
+            assert_eq!(shortfall(&joint, &set(&servers)), expected);
         }
     }
 }

@@ -7,12 +7,12 @@ use framework::testing::predicate::with_first_options;
 use framework::testing::{Effect, Outcome, Predicate, View};
 use framework::{Address, Client, Context};
 
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, numbers};
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::lease::READER;
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_quorum, shortfall};
 use crate::predicates::transfer::handled;
 
 /// The number of messages after which a read is taken to get no answer.
@@ -41,12 +41,15 @@ fn unconfirmed_read<D: Design + Default>(
     let known = done.filter_map(|client| Some((client, view.node::<D::Client>(client)?.clone())));
     let readers: Vec<_> = known.chain([(READER, D::default().client(&[leader]))]).collect();
     majorities_without(group.latest_configuration(node), leader).iter().find_map(|cut| {
-        let servers: BTreeMap<Address, &D::Server> = view.nodes().filter(|(server, _)| !cut.contains(server)).collect();
-        let answering = readers.iter().find_map(|(reader, client)| answers::<D>(group, *reader, client, &servers))?;
-        let names: Vec<String> = servers.keys().map(Address::to_string).collect();
+        let servers: BTreeMap<Address, &D::Server> =
+            view.nodes().filter(|(server, _)| !cut.contains(server)).collect();
+        let answering =
+            readers.iter().find_map(|(reader, client)| answers::<D>(group, *reader, client, &servers))?;
+        let heard = servers.keys().copied().collect();
         let reason = format!(
-            "{answering} would answer a read that begins now after hearing only from {}, although the others could have a later leader",
-            names.join(" and ")
+            "{answering} would answer a new read with confirmations from {}: {}",
+            numbers(&heard),
+            shortfall(group.latest_configuration(node), &heard)
         );
         Some(Outcome::fails(reason).blaming(answering, "role"))
     })

@@ -2,6 +2,7 @@
 //! Tests of the lab itself: the reference, the predicates, and other designs.
 #![cfg(test)]
 
+mod changes;
 mod confchange;
 mod configurations;
 mod members;

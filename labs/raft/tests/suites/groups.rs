@@ -10,7 +10,7 @@ use crate::chosen::{DESIGN, OtherDesign};
 pub(crate) fn cases() -> [Case; 2] {
     [
         Case::judged("groups::no_false_alarm", part, None, passes).with(DESIGN, "naive"),
-        Case::explained("groups::still_checked", part, "t01", "a majority of 4 servers")
+        Case::explained("groups::still_checked", part, "t01", "only 2 of 4 voters")
             .with(DESIGN, "naive+HalfIsEnough"),
     ]
 }

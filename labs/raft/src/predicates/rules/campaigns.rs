@@ -7,9 +7,10 @@ use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
 use super::elections::false_request;
-use super::{Change, Sender, Servers, is_campaigning, is_voter, log_end, names, values};
+use super::{Change, Sender, Servers, is_campaigning, is_voter, log_end, values};
+use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_quorum, shortfall};
 
 pub(super) fn candidates_vote_for_themselves(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
@@ -241,8 +242,9 @@ pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Opti
         *at == number || servers.fields(*at).is_some_and(|own| values::counts_vote(&own, answer.address))
     });
     let Some((at, answer)) = counted else {
+        let counts = shortfall(servers.configuration(before), &voters);
         let reason =
-            format!("{server} started an election with the pre-votes of {}: no majority", names(voters));
+            format!("{server} started an election with the pre-votes of {}: {counts}", numbers(&voters));
         return Some(Breach::at(number, format!("{reason} (dissertation §9.6)")));
     };
     let from = answer.address;

@@ -7,9 +7,10 @@ use framework::testing::Event;
 use framework::testing::Value;
 use framework::testing::predicate::Breach;
 
-use super::{Change, Sender, Servers, names, values};
+use super::{Change, Sender, Servers, values};
+use crate::configuration::numbers;
 use crate::inspect::{EntryKind, Inspect, Role};
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_quorum, shortfall};
 use crate::predicates::{describe, has_entry, term_at};
 
 /// The highest index up to which a follower's log may be the leader's. The leader may have compacted in this step, and the term of a
@@ -169,9 +170,10 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
     let configuration = servers.configuration(judged);
     let section = if configuration == servers.bootstrap { "§5.3" } else { "§6" };
     let reason = format!(
-        "{} committed index {index}, which only {} had acknowledged: no majority of {configuration} ({section})",
+        "{} committed index {index} with acknowledgments from {}: {} ({section})",
         change.server,
-        names(holders)
+        numbers(&holders),
+        shortfall(configuration, &holders)
     );
     Some(Breach::at(number, reason).or_sender(others.last().map_or(0, |(_, sender)| sender.number)))
 }

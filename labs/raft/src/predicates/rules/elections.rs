@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use framework::Address;
 use framework::testing::predicate::Breach;
 
-use super::{Change, Sender, Servers, log_end, names, values};
+use super::{Change, Sender, Servers, log_end, values};
+use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_quorum, shortfall};
 
 /// The step and the candidate as it was when it asked, if the step grants a vote.
 fn vote<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>, &'a dyn Inspect)> {
@@ -133,7 +134,9 @@ pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Opt
         };
         let is_vote = sender.state?.voted_for() == Some(server);
         let (at, deed) = match sender.grants() {
-            _ if theirs < term => (at, format!("counted a message that {from} sent in term {theirs}")),
+            _ if theirs < term => {
+                (at, format!("counted as a vote a reply that {from} sent in term {theirs}"))
+            }
             _ if votes.contains(&from) && is_repeated() => (at, format!("counted the vote of {from} again")),
             Some(false) if !is_vote && (at == number || counts(at, from)) => {
                 (at, format!("counted a refusal of {from}"))
@@ -152,9 +155,10 @@ pub(super) fn leader_was_elected(servers: &Servers<'_, '_>, number: usize) -> Op
     let configuration = servers.configuration(before);
     let section = if configuration == servers.bootstrap { "§5.2" } else { "§6" };
     let reason = format!(
-        "{server} became leader in term {} with the votes of {}, which are no majority of {configuration} ({section})",
+        "{server} became leader in term {} with the votes of {}: {} ({section})",
         after.current_term(),
-        names(votes.iter().copied())
+        numbers(&votes),
+        shortfall(configuration, &votes)
     );
     // The sender may have claimed a vote that it did not record.
     let sender = servers.sender(number).filter(|sender| !votes.contains(&sender.address));
