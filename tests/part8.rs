@@ -22,6 +22,8 @@ mod quorums;
 mod runs;
 #[path = "part8/tiny.rs"]
 mod tiny;
+#[path = "part8/whole.rs"]
+mod whole;
 
 /// The greatest number of states of a stage that looks for violations. The reference and most designs have fewer, and
 /// are searched completely; a correct design that sends its entries one by one, or heartbeats separately from entries,
@@ -219,7 +221,7 @@ fn small<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 18,
                 "one_of_two_is_exchanged",
-                "From {1,2} to {1,3}: all three have to agree, and then two",
+                "From {1,2} to {1,3}: C_old,new needs all three servers, and C_new only 1 and 3",
                 tiny::one_of_two_is_exchanged::<D>,
             )
             .points(5)

@@ -204,6 +204,8 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let net = only(&[S2, S4, C1], &[S4, C1]);
     let done = script.reach("the new leader executes commands", net, client_done(C1), &next)?;
     script.some("old snapshots and entries arrive late", only(&[S1, S2, S3, S4], &[]), 60_000, &lagging)?;
+
+    super::whole::SNAPSHOTS.search::<D>(search)?;
     Ok(done)
 }
 
@@ -333,6 +335,8 @@ pub(crate) fn one_change_at_a_time<D: Reconfigurable + Default>(
     let net = only(&[S1, S2, S4, A2], &[S1, A2]);
     let done = script.reach("the second is over", net, client_done(A2), &again)?;
     script.some("both at once", only(&[S1, S2, S4, A1, A2], &[S1, A1, A2]), 60_000, &ready)?;
+
+    super::whole::TWO_ADMINISTRATORS.search::<D>(search)?;
     Ok(done)
 }
 

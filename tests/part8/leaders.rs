@@ -260,6 +260,8 @@ pub(crate) fn voters_become_learners<D: Reconfigurable + Default>(
         .invariant(follows::<D::Server>(S2).or(&knows::<D::Server>(S2, &after).not()))
         .bounded(50_000)
         .from(&followed)?;
+
+    super::whole::DEMOTION.search::<D>(search)?;
     Ok(followed)
 }
 
@@ -293,6 +295,8 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let net = only(&OLD, &[S1]);
     script.reach("the change continues after it", net, is_committed::<D::Server>(S2, &after), &meanwhile)?;
     a_successor_is_demoted::<D>(search.forget_properties())?;
+
+    super::whole::TRANSFER.search::<D>(search)?;
     Ok(done)
 }
 

@@ -326,6 +326,8 @@ pub(crate) fn catch_up_first<D: Reconfigurable + Default>(
 
     gaps::a_first_voter_returns::<D>(search)?;
     gaps::a_lagging_voter_stays::<D>(search)?;
+
+    super::whole::WRITE.search::<D>(search)?;
     Ok(done)
 }
 
@@ -362,5 +364,8 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
         .bounded(FAR)
         .from(&without_pending(&split))?;
     let net = only(&[S1, S2, S4, C2], &[S1, C2]);
-    script.reach("both together answer it", net, client_done(C2), &split)
+    let done = script.reach("both together answer it", net, client_done(C2), &split)?;
+
+    super::whole::READS.search::<D>(search)?;
+    Ok(done)
 }

@@ -66,6 +66,8 @@ pub(crate) fn one_replaces_the_other<D: Reconfigurable + Default>(
         .max_depth(left.depth() + 5)
         .bounded(FAR)
         .from(&entered)?;
+
+    super::whole::TWO_TERMS.search::<D>(search)?;
     Ok(done)
 }
 
@@ -122,6 +124,8 @@ pub(crate) fn only_one_can_finish<D: Reconfigurable + Default>(
         .prune(term_above::<D::Server>(2))
         .bounded(150_000)
         .from(&ready)?;
+
+    super::whole::CRASHES.search::<D>(search)?;
     Ok(last)
 }
 
@@ -160,6 +164,8 @@ pub(crate) fn one_grows_to_three<D: Reconfigurable + Default>(
         .stage("every state of the next term", only(&[S1, S2, S3], &[S1, S2, S3]), term + 1)
         .bounded(150_000)
         .from(&entered)?;
+
+    super::whole::TWO_NEW_VOTERS.search::<D>(search)?;
     Ok(done)
 }
 
