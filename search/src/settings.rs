@@ -246,7 +246,7 @@ impl Settings {
         } else if !self.prunes.is_empty() {
             Some("off because a pruned state could hide the other order of two events")
         } else if !self.step_invariants.is_empty() {
-            Some("off because properties of steps need to see every step")
+            Some("off, because it would skip steps that step invariants must check")
         } else {
             None
         }

@@ -3,8 +3,8 @@
 
 use clientserver::{KvParser, appends_linearizable};
 use framework::Address;
-use framework::testing::Workload;
 use framework::testing::predicate::client_done;
+use framework::testing::{Outcome, Predicate, Workload};
 use raft::predicates::{has_command, leads, leads_after};
 use raft::{Options, Reconfigurable};
 use raftkit::{
@@ -354,13 +354,13 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
     script
         .stage("the new majority answers no read", only(&[S1, S4, S5, C2], &[S1, C2]), term + 1)
         // Shown as "a read must be confirmed by a majority of the old voters".
-        .invariant(client_done(C2).not().named("a read without the old majority may be an old one"))
+        .invariant(unanswered("a read without the old majority may be an old one", "old voters {1,2,3}"))
         .bounded(FAR)
         .from(&wrote)?;
     script
         .stage("the old majority answers no read", only(&[S1, S2, S3, C2], &[S1, C2]), term)
         // Shown as "a read must be confirmed by a majority of the new voters".
-        .invariant(client_done(C2).not().named("a read without the new majority may be an old one"))
+        .invariant(unanswered("a read without the new majority may be an old one", "new voters {1,4,5}"))
         .bounded(FAR)
         .from(&without_pending(&split))?;
     let net = only(&[S1, S2, S4, C2], &[S1, C2]);
@@ -368,4 +368,16 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
 
     super::whole::READS.search::<D>(search)?;
     Ok(done)
+}
+
+/// `client2` gets no answer while server1 is cut off from the others of these voters.
+fn unanswered(name: &str, voters: &'static str) -> Predicate {
+    let done = client_done(C2);
+    Predicate::new(name, move |view| {
+        if !done.check(view).is_ok() {
+            return Outcome::holds();
+        }
+        Outcome::fails(format!("{C2} got an answer, but {S1} could reach only 1 of 3 {voters}"))
+            .blaming(C2, "results")
+    })
 }

@@ -73,7 +73,7 @@ pub(crate) fn with_view_options(command: Command) -> Command {
                 .value_name("KEYS")
                 .value_parser(["lab", "dslabs"])
                 .default_value("lab")
-                .help("`dslabs` steps with n and p as well"),
+                .help("Key bindings; `dslabs` adds n (next step) and p (previous step)"),
         ))
 }
 

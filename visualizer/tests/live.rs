@@ -81,7 +81,7 @@ fn a_search_from_here_ends_at_a_deed() {
     insta::assert_snapshot!(out, @r"
     replayed all 2 steps with your current code
     every step does what was recorded
-    it shows what was recorded: handler died
+    the same result as in the saved trace: handler died
     still fails: handler died: on_message(Count) of server1: it overflowed its stack; look for a function that calls itself without end, also in Clone, Debug, Serialize or Drop
     branch main: 2 steps, handler died (you are here, at step 2)
     ");

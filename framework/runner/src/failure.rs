@@ -204,7 +204,10 @@ impl fmt::Display for FailureKind {
             Self::NotSerializable(fault) => write!(f, "{fault}"),
             Self::PredicatePanicked { predicate, panic } => write!(f, "`{predicate}` panicked: {panic}"),
             Self::TimeUp { waited_for, limit, outcome, idle } => {
-                write!(f, "`{waited_for}` did not hold within {limit:?}: {}", outcome.reason())?;
+                write!(f, "`{waited_for}` did not hold within {limit:?}")?;
+                if outcome.reason() != format!("`{waited_for}` does not hold") {
+                    write!(f, ": {}", outcome.reason())?;
+                }
                 if *idle {
                     f.write_str(
                         "; nothing was left to happen: no message was in the network, and no timer was pending",

@@ -20,8 +20,8 @@ pub trait Tracker: Debug + Send + Sync {
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tracked {
-    /// How far the search got.
+    /// The lines on how far the search got.
     pub lines: Vec<String>,
-    /// What it was meant to check, but never reached.
+    /// The warnings about what it was meant to check, but never reached.
     pub warnings: Vec<String>,
 }

@@ -53,7 +53,8 @@ impl Lab for Raft {
         vec![
             LabOption {
                 name: "part",
-                help: "Use the features and properties of one part, 2 to 9",
+                help: "Use the features and properties of one part, 2 to 9\n\n\
+                       By default, it searches as the part's guided test does: with `--strategy auto --accept-bound`",
                 default: "",
             },
             LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },

@@ -2,12 +2,14 @@
 
 use framework::testing::LabOptions;
 
+const TOPICS: &str = "2 elections, 3 replication, 4 persistence, 5 snapshots, 6 reads, 7 pre-vote and transfers, 8 membership, 9 leases";
+
 /// Returns the part whose search is wanted, if there is one. Older traces and clusters lack the option.
 pub(crate) fn part(options: &LabOptions) -> Result<Option<u8>, String> {
     let Some(text) = options.own.get("part").filter(|text| !text.is_empty()) else { return Ok(None) };
     match text.trim_start_matches("part").parse() {
         Ok(part @ 2..=9) => Ok(Some(part)),
-        _ => Err(format!("`--part {text}` has no search; give a number from 2 to 9")),
+        _ => Err(format!("`--part {text}` has no search; give a number from 2 to 9: {TOPICS}")),
     }
 }
 
@@ -42,8 +44,12 @@ pub(crate) fn preset(given: &LabOptions) -> Vec<(&'static str, String)> {
 
 /// Returns the options of an exhaustive search of part 8: with three voters and a client, it would not even reach C<sub>old,new</sub>.
 pub(crate) fn small_system(given: &LabOptions) -> &'static [(&'static str, Option<&'static str>)] {
+    // Without the no-op, only a client's command lets a change begin.
+    let is_unusual = given.own("noop") == Ok(false)
+        || given.own("lease") == Ok(true)
+        || given.own("pipelining") == Ok(true);
     match part(given) {
-        Ok(Some(8)) => &[
+        Ok(Some(8)) if !is_unusual => &[
             ("servers", Some("2")),
             ("spare", Some("1")),
             ("clients", Some("0")),

@@ -162,8 +162,8 @@ impl Query {
         let auto = auto.filter(|_| !self.strict || self.required.is_empty());
 
         let pass = match (syntax, self.goals().next()) {
-            (Syntax::Flags, Some(_)) => "exit with 0 at this limit if every goal is reached",
-            (Syntax::Flags, None) => "exit with 0 at this limit",
+            (Syntax::Flags, Some(_)) => "count a limited search that reaches its goals as a pass",
+            (Syntax::Flags, None) => "count a limited search as a pass",
             (Syntax::Methods, Some(_)) => "count the limit as a pass once every goal is reached",
             (Syntax::Methods, None) => "count the limit as a pass",
         };

@@ -5,6 +5,7 @@
 
 use std::ptr;
 
+use framework::testing::predicate::Rule;
 use framework::testing::{Predicate, StepPredicate};
 use search::{Settings, State};
 
@@ -27,6 +28,8 @@ pub(crate) struct Groups {
     pub(crate) started: Vec<(State, GroupProperties)>,
     /// The initial state of each system, with the states at which its stages [give up](crate::SearchTest::give_up_when).
     pub(crate) stuck: Vec<(State, Predicate)>,
+    /// The initial state of each system, with the rules that explain its failures. The test has those of the last.
+    pub(crate) rules: Vec<(State, Vec<Rule>)>,
 }
 
 /// The entry of the system in which a stage starts.
@@ -39,6 +42,15 @@ fn of_system<'e, T>(entries: &'e [(State, T)], starts: &[State]) -> Option<&'e T
 impl Groups {
     pub(crate) fn stuck_in(&self, starts: &[State]) -> Option<Predicate> {
         of_system(&self.stuck, starts).cloned()
+    }
+
+    /// Replaces a test's rules if a stage returns to an earlier system.
+    pub(crate) fn fit_rules(&mut self, rules: &mut Vec<Rule>, starts: &[State]) {
+        let place = self.rules.chunks(1).position(|entry| of_system(entry, starts).is_some());
+        if let Some(place) = place.filter(|place| place + 1 < self.rules.len()) {
+            rules.clone_from(&self.rules[place].1);
+            self.rules[place..].rotate_left(1);
+        }
     }
 
     /// Replaces the kits' properties in the settings of a stage by those of the system in which it starts.

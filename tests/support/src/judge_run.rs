@@ -86,8 +86,7 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             situation(run).iter().for_each(|line| failure.say(line));
             failure.events = events_that_matter(run, test.context.width);
             if let Some(runner::Note { at, text, .. }) = last_note(run.trace()) {
-                failure
-                    .say(format!("The last change to the network or the nodes, at {}: {text}.", time(*at)));
+                failure.say(format!("The test's last action, at {}: {text}.", time(*at)));
             }
             let wait = awaited(run);
             if let Some(trace) =

@@ -55,7 +55,7 @@ impl SearchTest {
     pub fn script(&mut self, start: &State) -> Script {
         self.context.begin_stage(STAGE, None);
         let mut settings = self.common.clone();
-        self.groups.fit(&mut settings, std::slice::from_ref(start));
+        self.fit_group(&mut settings, std::slice::from_ref(start));
 
         // A test may script clients of other types than its lab's monitor knows. A search of them would fail, and say why.
         let mut checked = settings.clone();

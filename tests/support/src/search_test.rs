@@ -100,6 +100,13 @@ impl SearchTest {
     #[doc(hidden)]
     pub fn describe_group(&mut self, start: &State, properties: GroupProperties) {
         self.groups.started.push((start.clone(), properties));
+        self.groups.rules.push((start.clone(), self.context.rules.clone()));
+    }
+
+    /// Gives a stage the properties and the rules of the group that it searches.
+    pub(crate) fn fit_group(&mut self, settings: &mut Settings, starts: &[State]) {
+        self.groups.fit(settings, starts);
+        self.groups.fit_rules(&mut self.context.rules, starts);
     }
 
     /// Removes the invariants and monitors that were added so far, before the test continues with another system.

@@ -193,7 +193,7 @@ impl<'a, Aim> Stage<'a, Aim> {
         search: impl FnOnce(&Settings) -> Result<Report, QueryError>,
         judge: Judge,
     ) -> Result<Results, Failed> {
-        self.test.groups.fit(&mut self.settings, starts);
+        self.test.fit_group(&mut self.settings, starts);
         let context = &mut self.test.context;
         context.begin_stage(&self.name, self.settings.max_states);
         let stage = StageContext { context, name: &self.name, settings: &self.settings, starts };
@@ -402,7 +402,7 @@ impl Stage<'_, StillPossible> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Explored, Failed> {
-        self.test.groups.fit(&mut self.settings, start.states());
+        self.test.fit_group(&mut self.settings, start.states());
         let (settings, name, starts) = (&self.settings, &self.name, start.states());
         let (context, disturbs) = (&mut self.test.context, self.test.disturbs);
         context.begin_stage(name, settings.max_states);
@@ -478,7 +478,7 @@ impl Stage<'_, Covering> {
 
     fn cover(&mut self, start: &[State]) -> Result<Explored, Failed> {
         if self.test.context.is_replaying() {
-            self.test.groups.fit(&mut self.settings, start.states());
+            self.test.fit_group(&mut self.settings, start.states());
             let context = &mut self.test.context;
             context.begin_stage(&self.name, None);
             crate::replay::at_stage(&StageContext {

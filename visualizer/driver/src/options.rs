@@ -19,10 +19,10 @@ const NOT_FOR_DOCTOR: [&str; 2] = ["processes", "hosts"];
 /// The command's own options that do not change the result. Some contain a private path.
 const UNRECORDED: [&str; 3] = ["json", "trace", "hosts"];
 
-/// The options beside which `--strategy bfs` searches the lab's small system. Any other may describe the preset's system, name its nodes,
+/// The common options beside which `--strategy bfs` searches the lab's small system. Any other may describe the preset's system, name its nodes,
 /// or not combine with the reduction.
 const WITH_SMALL_SYSTEM: [&str; 15] = [
-    "part",
+    "crashes",
     "strategy",
     "threads",
     "max-states",
@@ -33,7 +33,7 @@ const WITH_SMALL_SYSTEM: [&str; 15] = [
     "until-goal",
     "no-minimize",
     "seed",
-    "steps",
+    "restarts",
     "verbose",
     "json",
     "trace",
@@ -156,15 +156,22 @@ pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Res
 /// Returns the arguments of the lab's small system, if the user asks for a breadth-first search and leaves the system open.
 fn small_system(lab: &dyn Lab, command: &Command, matches: &ArgMatches) -> Vec<String> {
     let given = arguments(command, matches);
-    let is_bound = |name: &str| lab.bounds().iter().any(|bound| bound.name == name);
-    let is_open = given.iter().all(|it| WITH_SMALL_SYSTEM.contains(&it.name.as_str()) || is_bound(&it.name));
+    let small = lab.small_system(&lab_options(matches, &lab.options()));
+
+    // The user may add a feature, or replace one of its bounds.
+    let is_allowed = |name: &str| match small.iter().any(|(own, _)| *own == name) {
+        _ if WITH_SMALL_SYSTEM.contains(&name) => true,
+        true => lab.bounds().iter().any(|bound| bound.name == name),
+        false => lab.options().iter().any(|option| option.name == name),
+    };
+    let is_open = given.iter().all(|it| is_allowed(&it.name));
     let is_bfs = matches!(matches.try_get_one("strategy"), Ok(Some(SearchOption::Strategy(Strategy::Bfs))));
     if !is_open || !is_bfs {
         return Vec::new();
     }
 
     let mut implied = Vec::new();
-    for (name, value) in lab.small_system(&lab_options(matches, &lab.options())) {
+    for (name, value) in small {
         if given.iter().all(|it| it.name != *name) {
             implied.push(Argument { name: (*name).to_owned(), value: value.map(str::to_owned) });
         }

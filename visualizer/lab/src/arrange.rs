@@ -9,6 +9,8 @@ use shell::Workspace;
 const OF_LAB: [&str; 3] = ["search", "doctor", "explore"];
 /// The other commands that may come after their options. None of them changes a user's work.
 const OF_TRACE: [&str; 4] = ["show", "replay", "export", "locate"];
+/// Options that users put before the name of a trace, or in its place. Those commands need none.
+const BEFORE_NAME: [&str; 7] = ["--trace", "--file", "--lab", "--part", "--test", "--last", "--latest"];
 /// The options whose value is any text, and so is never a command or a lab.
 const WITH_TEXT: [&str; 9] =
     ["--trace", "--checkpoint", "--hosts", "--author", "--commands", "-c", "--output", "-o", "--dir"];
@@ -27,13 +29,8 @@ pub(crate) fn arranged(args: &[OsString], workspace: &Workspace, here: &Path) ->
         args[..=place].rotate_right(1);
     }
 
-    // `show part3 t19` names a trace as `cargo test` names its test.
-    if let [verb, suite, test, ..] = &args[..]
-        && OF_TRACE.iter().any(|known| verb == known)
-        && let name = format!("{}-{}", suite.display(), test.display())
-        && workspace.trace_path(&name).is_file()
-    {
-        args.splice(1..3, [name.into()]);
+    if args.first().is_some_and(|verb| OF_TRACE.iter().any(|known| verb == known)) {
+        return with_one_name(args, workspace);
     }
     if args.first().is_none_or(|verb| OF_LAB.iter().all(|known| verb != known)) {
         return args;
@@ -49,8 +46,8 @@ pub(crate) fn arranged(args: &[OsString], workspace: &Workspace, here: &Path) ->
         }
     }
 
-    // `part3` is the name of a suite.
-    let suite = options.first().and_then(|word| word.to_str()?.strip_prefix("part")?.parse::<u8>().ok());
+    // `part3` is the name of a suite, and a bare number can only mean a part.
+    let suite = options.first().and_then(|word| word.to_str()?.trim_start_matches("part").parse::<u8>().ok());
     if let Some(part) = suite {
         options.splice(..1, ["--part".into(), part.to_string().into()]);
     }
@@ -60,6 +57,36 @@ pub(crate) fn arranged(args: &[OsString], workspace: &Workspace, here: &Path) ->
         lab = inferred_lab(&options, workspace, here).map(OsString::from);
     }
     args.into_iter().chain(lab).chain(options).collect()
+}
+
+/// Joins the words that name a trace as one would name its test: `show --part 3 --test t19` is `show 3-t19`.
+fn with_one_name(mut args: Vec<OsString>, workspace: &Workspace) -> Vec<OsString> {
+    // The replay of a cluster has an option `--trace`.
+    if args.iter().any(|word| word.to_string_lossy().starts_with("--run")) {
+        return args;
+    }
+    while let Some(place) = position(&args, |word| BEFORE_NAME.contains(&word)) {
+        args.remove(place);
+    }
+
+    let labs = workspace.labs();
+    let is_piece = |word: &&str| {
+        let number = word.trim_start_matches("part").trim_start_matches('t');
+        number.parse::<u16>().is_ok() || labs.iter().any(|lab| lab == word)
+    };
+    let mut pieces = Vec::from_iter(args[1..].iter().map_while(|word| word.to_str().filter(is_piece)));
+    let count = pieces.len();
+    if count > 1 {
+        pieces.retain(|piece| !has_parts(piece, workspace));
+        let name = pieces.join("-");
+        args.splice(1..=count, [name.into()]);
+    }
+    args
+}
+
+/// Whether the suites of a lab are called `part1` and so on.
+fn has_parts(lab: &str, workspace: &Workspace) -> bool {
+    workspace.root.join("labs").join(lab).join("docs/part1.md").is_file()
 }
 
 fn position(args: &[OsString], is_wanted: impl Fn(&str) -> bool) -> Option<usize> {
@@ -76,7 +103,7 @@ fn inferred_lab(options: &[OsString], workspace: &Workspace, here: &Path) -> Opt
     }
 
     if options.iter().any(|word| word.to_string_lossy().split('=').next() == Some("--part")) {
-        labs.retain(|lab| folder(lab).join("docs/part1.md").is_file());
+        labs.retain(|lab| has_parts(lab, workspace));
     }
     labs.pop().filter(|_| labs.is_empty())
 }
@@ -87,9 +114,7 @@ mod tests {
 
     fn understood(folder: &str, line: &str) -> String {
         let dir = tempfile::tempdir().unwrap();
-        for file in
-            ["raft/Cargo.toml", "raft/docs/part1.md", "paxos/Cargo.toml", "../target/traces/part3-t19.json"]
-        {
+        for file in ["raft/Cargo.toml", "raft/docs/part1.md", "paxos/Cargo.toml"] {
             let path = dir.path().join("labs").join(file);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
@@ -109,11 +134,14 @@ mod tests {
             "search --lab Raft --part 3",
             "search --part 3",
             "search part3",
+            "search raft 3",
             "search raft part3",
         ] {
             assert_eq!(understood("", line), "search raft --part 3", "{line}");
         }
         assert_eq!(understood("", "show part3 t19 --plain"), "show part3-t19 --plain");
+        assert_eq!(understood("", "replay raft --part 3 --test t19 --step 4"), "replay 3-t19 --step 4");
+        assert_eq!(understood("", "show --last"), "show");
         assert_eq!(understood("labs/paxos/src", "doctor --clients 2"), "doctor paxos --clients 2");
     }
 
@@ -126,6 +154,7 @@ mod tests {
             "search paxos --x raft",
             "--help search",
             "choose raft",
+            "replay --run a --trace b",
             "--x submit",
         ] {
             assert_eq!(understood("", line), line);

@@ -91,6 +91,13 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         [word, rest @ ..] if FOR_TESTS.iter().any(|guess| word == guess) => {
             return point_to_tests(rest, console);
         }
+        [word] | [_, word, ..]
+            if (args.len() == 1 || args[0] == "list")
+                && let Some(place) = where_listed(word) =>
+        {
+            console.error(place);
+            return ExitCode::Usage;
+        }
         // The arguments after the name of the lab belong to its driver, which knows all options.
         [word, lab, rest @ ..] if word == "search" || word == "doctor" => {
             if let Some(lab) = lab.to_str().filter(|lab| !lab.starts_with('-')) {
@@ -129,6 +136,21 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         Some(("list", _)) => list(console),
         other => point_to_labs(other.map_or("search", |(verb, _)| verb), console),
     }
+}
+
+/// Answers a request for a list that `list` does not print.
+fn where_listed(word: &OsString) -> Option<&'static str> {
+    Some(match word.to_str()?.trim_start_matches("--").trim_start_matches("list-") {
+        "traces" | "failures" => {
+            "the traces are the files in `target/traces`; `cargo lab show` opens the newest"
+        }
+        "strategies" | "options" | "parts" | "faults" => "`cargo lab search <LAB> --help` lists them",
+        "properties" | "invariants" => "`cargo lab search <LAB> --max-depth 1 --verbose` lists them",
+        "tests" | "suites" => {
+            "the suites are the files in `tests/`; `cargo test --test <SUITE> -- --list` lists their tests"
+        }
+        _ => return None,
+    })
 }
 
 /// Answers `cargo lab test`.

@@ -14,12 +14,10 @@ impl Console<'_> {
     ///
     /// # Errors
     ///
-    /// When no name is given and there is no trace, or a name fits several.
+    /// When no trace fits, or several do.
     #[doc(hidden)]
     pub fn choose_trace(&mut self, given: Option<&PathBuf>) -> Result<PathBuf, Problem> {
-        if let Some(path) =
-            given.filter(|path| path.components().count() != 1 || self.here.join(path).exists())
-        {
+        if let Some(path) = given.filter(|path| !is_name(path) || self.here.join(path).exists()) {
             return Ok(path.clone());
         }
 
@@ -28,11 +26,24 @@ impl Console<'_> {
         let mut traces = newest_first(&folder);
         match given.map(|path| path.to_string_lossy()).as_deref() {
             None | Some("last" | "latest") => traces.truncate(1),
+            Some(name)
+                if let exact = folder.join(format!("{name}.json"))
+                    && traces.contains(&exact) =>
+            {
+                traces = vec![exact]
+            }
             Some(name) => traces.retain(|trace| is_called(trace, name)),
         }
 
         match (&traces[..], given) {
-            ([], Some(path)) => Ok(path.clone()),
+            ([], Some(path)) if path.extension().is_some() => Ok(path.clone()),
+            ([], Some(name)) => {
+                let folder = self.relative(&folder);
+                Err((
+                    ExitCode::BadFile,
+                    format!("`{}` is neither a file nor the name of a trace in `{folder}`", name.display()),
+                ))
+            }
             ([], None) => {
                 let folder = self.relative(&folder);
                 Err((ExitCode::Usage, format!("name a trace: no test or search has saved one in `{folder}`")))
@@ -61,13 +72,33 @@ fn newest_first(folder: &Path) -> Vec<PathBuf> {
     traces
 }
 
-/// Whether a name is that of the file, or one of its parts. A test's whole name, such as `t19_search_x`, stands for its number.
+/// Whether it may be a short name. A missing `old/x.json` is never replaced by another file.
+fn is_name(path: &Path) -> bool {
+    path.components().count() == 1 || path.is_relative() && path.extension().is_none()
+}
+
+/// Whether each word of a name is in that of the file: `t19`, `part3::t19`, `3-19` and `t19_search_x` all fit `part3-t19.json`.
 fn is_called(trace: &Path, name: &str) -> bool {
     let stem = trace.file_stem().unwrap_or_default().to_string_lossy();
-    match name.strip_suffix(".json") {
-        Some(name) => stem == name,
-        None => stem == name || stem.split('-').any(|part| Some(part) == name.split('_').next()),
+    if name.contains('.') {
+        return stem == name.trim_end_matches(".json");
     }
+
+    let number = |word: &str, prefix: &str| word.strip_prefix(prefix).unwrap_or(word).parse::<u16>().ok();
+    let fits = |word: &str, own: &str| {
+        word == own
+            || ["part", "t"]
+                .iter()
+                .any(|it| number(word, it).is_some() && number(word, it) == number(own, it))
+    };
+
+    let mut words =
+        Vec::from_iter(name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()));
+    if let Some(test) = words.iter().position(|word| word.starts_with('t') && number(word, "t").is_some()) {
+        words.truncate(test + 1);
+    }
+    let mut own = stem.split('-');
+    !words.is_empty() && words.iter().all(|word| own.any(|own| fits(word, own)))
 }
 
 #[cfg(test)]
@@ -94,13 +125,17 @@ mod tests {
         let mut console = Console::buffered(&mut out, &mut err, dir.path().to_owned());
         assert_eq!(console.choose_trace(None).unwrap(), Path::new(&traces[3]));
         assert!(console.choose_trace(Some(&"t19".into())).unwrap_err().1.contains("fits 2 traces"));
+        for unknown in ["t1", "part8_t99"] {
+            assert_eq!(console.choose_trace(Some(&unknown.into())).unwrap_err().0, ExitCode::BadFile);
+        }
         for (name, path) in [
             ("part3-t19", traces[0].as_str()),
             ("part8", &traces[1]),
+            ("part8::t19", &traces[1]),
+            ("3/4", &traces[3]),
             ("t04_run_x", &traces[3]),
             ("demo.json", "demo.json"),
             ("old/part3-t19.json", "old/part3-t19.json"),
-            ("t1", "t1"),
         ] {
             assert_eq!(console.choose_trace(Some(&name.into())).unwrap(), Path::new(path));
         }

@@ -236,7 +236,7 @@ fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
     let same = then.kind == now.kind
         && (then.name == now.name || !matches!(now.kind.as_str(), "violated" | "goal-found"));
     Some(if same {
-        format!("it shows what was recorded: {}", text(now))
+        format!("the same result as in the saved trace: {}", text(now))
     } else if then.kind == "stuck" && now.kind == "goal-found" {
         // A goal may hold in a deadlock, if the model has end states of its own.
         "recorded: stuck; only a search can say whether it still is so".to_owned()

@@ -104,7 +104,7 @@ fn a_mistake_is_found_minimized_reordered_and_saved() {
     insta::assert_snapshot!(opened.said.join("\n"), @r"
     replayed all 5 steps with your current code
     every step does what was recorded
-    it shows what was recorded: `texts are kept` is violated
+    the same result as in the saved trace: `texts are kept` is violated
     ");
     assert_eq!((opened.session.step(), opened.session.branches().len()), (5, 1));
 }

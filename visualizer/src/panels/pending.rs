@@ -63,7 +63,7 @@ pub(crate) fn rows_of(session: &Session, nodes: &[usize], with_arrived: bool, st
         }
         let counts = format!("{}{}", style.sign("  ", ": "), counts.join(", "));
         let head = Line::of(Role::Node, model.address(node)).with(Role::Dim, counts);
-        rows.push(Row::text(head.fit(style.width, style.more())));
+        rows.extend(style.wrapped(&head, 2).into_iter().map(Row::text));
 
         for message in messages.iter().take(max) {
             let choice =
@@ -228,7 +228,7 @@ fn blocked(session: &Session, choice: Option<&Choice>, why: Option<&str>, style:
     let line = match why.map(|why| style.spelled(why)) {
         None => return Vec::new(),
         Some(why) if choice.is_some_and(|it| session.would_cross(it)) => {
-            Line::of(Role::Dim, format!("    {why}, but you can"))
+            Line::of(Role::Dim, format!("    {why}; you can still choose this event"))
         }
         Some(why) => Line::of(Role::Bad, format!("    cannot: {why}")),
     };

@@ -128,18 +128,16 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     rows
 }
 
-/// `acceptor2: 8 Prepare 2 (affects proposer2), then 9 Accept 1 A (affects proposer1)`, with what changed in between.
+/// `acceptor2: step 8 Prepare 2 (affects proposer2.decision), then step 9 …`, with what changed in between.
 fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     if !why.meetings.is_empty() {
-        rows.push(heading("nodes that influenced both values"));
+        rows.push(heading("nodes that influenced two blamed fields"));
     }
     for meeting in why.meetings.iter().take(style.limit(MEETINGS_MAX)) {
         let of = |step: usize, place: usize| {
-            let field = why.blamed[place].field.as_ref();
-            let owner = field.map_or("", |field| model.address(field.node));
-            let label = format!("{} {}", style.step(model.number(step)), step_label(model, step, 30, style));
-            (label, format!(" (affects {owner})"))
+            let label = format!("step {} {}", model.number(step), step_label(model, step, 30, style));
+            (label, format!(" (affects {})", why.blamed[place].name))
         };
         let mut line =
             Line::of(Role::Cause, style.sign(" = ", " ")).with(Role::Node, model.address(meeting.node));

@@ -149,12 +149,12 @@ pub fn switched_off(model: &Model, event: &Happening, step: usize) -> Option<Str
 pub fn switched_off_in(file: &TraceFile, network: &Network, event: &Happening) -> Option<String> {
     if let Some(Message { from, to, .. }) = event.message().map(|id| &file.messages[id as usize]) {
         let is_off = network.links_off.iter().any(|link| (&link.0, &link.1) == (from, to));
-        return is_off.then(|| format!("the search let no message from {from} to {to} through"));
+        return is_off.then(|| format!("the search blocked messages from {from} to {to}"));
     }
     let node = file.node_of(event);
     let is_stoppable = event.timer().is_some_and(|timer| !timer.is_invocation() && !timer.is_choice());
     let is_off = is_stoppable && network.timers_off.iter().any(|off| off == node);
-    is_off.then(|| format!("the search let no timer of {node} fire"))
+    is_off.then(|| format!("the search disabled the timers of {node}"))
 }
 
 /// The steps after which the reasons of a node's events may differ from those one step earlier, in order.
@@ -240,9 +240,9 @@ mod tests {
         let model = Model::new(file);
         let node = |name| model.node_called(name).unwrap();
         let reasons: Vec<_> = messages(&model, node("a2"), 8).into_iter().map(|m| m.blocked).collect();
-        let off = Some("the search let no message from proposer1 to acceptor2 through".to_owned());
+        let off = Some("the search blocked messages from proposer1 to acceptor2".to_owned());
         assert_eq!(reasons, [off.clone(), off, None]);
-        let off = Some("the search let no timer of proposer2 fire".to_owned());
+        let off = Some("the search disabled the timers of proposer2".to_owned());
         assert_eq!(timers(&model, node("p2"), 0)[0].blocked, off);
         assert_eq!(timers(&model, node("p1"), 0)[0].blocked, None);
     }

@@ -180,13 +180,13 @@ impl Explanation {
         }
         if file.verdict.kind == "livelock" && file.search.found_len > file.event_count() {
             own.remarks.push(
-                "the trace is minimized: it leaves out deliveries and timeouts without a lasting effect"
+                "the trace is minimized: it leaves out messages and timeouts that change nothing in the end"
                     .to_owned(),
             );
         }
         if model.is_cut() {
             own.remarks.push(format!(
-                "the run continues: the trace has only the first {} events",
+                "the run was longer, but the trace has only the first {} events",
                 file.event_count()
             ));
         }

@@ -15,7 +15,7 @@ use crate::server::RaftServer;
 
 type Servers = BTreeSet<Address>;
 
-/// What any checked state has shown of a change.
+/// The facts that any checked state has shown about a change.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     is_refused: bool,
@@ -40,7 +40,7 @@ impl Seen {
 #[derive(Debug)]
 struct Change {
     voters: Servers,
-    /// The voters that nobody makes learners before it.
+    /// The new voters that lack a `LEARN` before it.
     strangers: Servers,
 }
 
@@ -113,19 +113,29 @@ impl Tracker for Changes {
         }
 
         if furthest.is_none() {
-            let reason = if self.asked.is_empty() { "; ask for one with `--admin`" } else { "" };
+            let reason = match (self.asked.is_empty(), all.is_empty()) {
+                (true, _) => "; ask for one with `--admin`",
+                (false, true) => "; `--part 8 --strategy bfs` alone searches a change that is small enough",
+                (false, false) => "",
+            };
             tracked.warnings.push(format!(
                 "no change of the voters began, so this search says nothing about joint consensus{reason}"
             ));
         }
         for change in &self.asked {
-            let seen = all.get(&change.voters).copied().unwrap_or_default();
+            let mut seen = all.get(&change.voters).copied().unwrap_or_default();
+            if seen.is_refused && !change.strangers.is_empty() {
+                // Any success is that of another command or system with the same new voters.
+                seen = Seen { is_refused: true, ..Seen::default() };
+            }
+
+            let place = if has_generated && seen.is_joint { "in at least one system, " } else { "" };
             let voters = numbers(&change.voters);
-            tracked.lines.push(format!("membership: the change to {voters} {}", seen.describe()));
+            tracked.lines.push(format!("membership: {place}the change to {voters} {}", seen.describe()));
 
             let missing = change.strangers.iter().filter_map(|server| server.number());
             let missing = String::from_iter(missing.map(|number| format!("LEARN:{number};")));
-            if !seen.is_joint && !seen.is_done && !missing.is_empty() {
+            if !missing.is_empty() && (has_generated || !seen.is_joint && !seen.is_done) {
                 tracked.warnings.push(format!(
                     "only a learner can become a voter: in `--admin`, put `{missing}` before the change to {voters}"
                 ));

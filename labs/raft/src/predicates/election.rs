@@ -51,7 +51,7 @@ pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 .iter()
                 .map(|(voter, node)| match (node.current_term(), node.voted_for()) {
                     (voter_term, _) if voter_term < term => {
-                        format!("{voter} has not moved past term {voter_term}")
+                        format!("{voter} is still in term {voter_term}")
                     }
                     (_, Some(other)) => format!("{voter} voted for {other}"),
                     (_, None) => format!("{voter} has not voted"),
@@ -60,9 +60,9 @@ pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
             let mut possible = configuration.members();
             possible.retain(|voter| against.iter().all(|(other, _)| other != voter));
             let reason = format!(
-                "{leader} is leader in term {term}, and can have the votes of {}: {}",
-                shortfall(configuration, &possible),
-                votes.join(", ")
+                "{leader} is leader in term {term} without a majority ({}); its votes are at best {}",
+                votes.join(", "),
+                shortfall(configuration, &possible)
             );
             let outcome = Outcome::fails(reason).blaming(leader, "role");
             return against.iter().fold(outcome, |outcome, (voter, _)| outcome.blaming(*voter, "voted_for"));

@@ -136,6 +136,7 @@ pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 continue;
             }
             let Some((_, configuration)) = group.governing(node, index) else { continue };
+            let holders = Group::holders(servers, index, term);
             servers.retain(|(server, _)| {
                 configuration.voters.contains(server) || configuration.outgoing.contains(server)
             });
@@ -144,7 +145,6 @@ pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 .filter(|(_, other)| !has_entry(other.as_ref(), index, term))
                 .map(|(address, _)| address)
                 .collect();
-            let holders = Group::holders(servers, index, term);
             let reason = format!(
                 "{server} treats index {index} ({}) as committed; it is in the logs of {}: {}",
                 describe_at(node, index),

@@ -26,25 +26,26 @@ pub(crate) fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address)
     false
 }
 
-/// Counts servers that are no quorum against each set of voters: `3 of 3 new voters {3,4,5}, but only 1 of 3 old voters {1,2,3}`.
+/// Counts servers that fall short of a quorum against each set of voters: `3 of 3 new voters {3,4,5}, but only 1 of 3 old voters {1,2,3}`.
 pub(crate) fn shortfall(configuration: &Configuration, servers: &BTreeSet<Address>) -> String {
-    let is_enough = |voters| is_majority(voters, |voter| servers.contains(&voter));
+    let is_enough = |voters: &BTreeSet<Address>| is_majority(voters, |voter| servers.contains(&voter));
     let count = |voters: &BTreeSet<Address>, kind: &str| {
         let count = voters.intersection(servers).count();
-        format!("{count} of {} {kind} {}", voters.len(), numbers(voters))
+        let only = if count > 0 && !is_enough(voters) { "only " } else { "" };
+        format!("{only}{count} of {} {kind} {}", voters.len(), numbers(voters))
     };
 
     let Configuration { voters, outgoing, .. } = configuration;
     if !configuration.is_joint() {
-        return format!("only {}", count(voters, "voters"));
+        return count(voters, "voters");
     }
 
     let new = count(voters, "new voters");
     let old = count(outgoing, "old voters");
     match (is_enough(voters), is_enough(outgoing)) {
-        (true, _) => format!("{new}, but only {old}"),
-        (_, true) => format!("{old}, but only {new}"),
-        _ => format!("only {old}, and only {new}"),
+        (true, _) => format!("{new}, but {old}"),
+        (_, true) => format!("{old}, but {new}"),
+        _ => format!("{old}, and {new}"),
     }
 }
 

@@ -33,7 +33,7 @@ fn each_change_is_reported_with_the_learner_that_it_lacks() {
         "CHANGE:2;LEARN:2",
         "CHANGE:2|LEARN:2",
         "LEARN:2;FORGET:2;RETAIN:2",
-        "learn:2;change:1,2;change:1;change:2",
+        "learn:2;change:1,2;change:1;change:1,2",
     ];
     let reports = admins.map(|admin| format!("--admin '{admin}'\n{}", searched(admin, |_| {}).1));
     insta::assert_snapshot!(reports.join("\n\n"));

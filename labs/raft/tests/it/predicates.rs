@@ -312,7 +312,7 @@ fn leader_has_majority() {
     holds(&predicate, &World::new(&[leader.clone(), fake(3, ""), fake(1, "").votes(1)]));
     let down = World::new(&[leader.clone(), fake(2, "").votes(1), fake(0, "")]).down(2);
     holds(&predicate, &down);
-    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 has not moved past term 0, server3 has not moved past term 0 [server1.role, server2.voted_for, server3.voted_for]");
+    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 is still in term 0, server3 is still in term 0 [server1.role, server2.voted_for, server3.voted_for]");
     let stolen = World::new(&[leader, fake(2, "").votes(3), fake(2, "")]);
     insta::assert_snapshot!(fails(&predicate, &stolen), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 voted for server3, server3 has not voted [server1.role, server2.voted_for, server3.voted_for]");
     // Half is not a majority.

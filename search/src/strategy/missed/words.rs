@@ -50,7 +50,11 @@ impl NearMiss {
             let holds = if part.holds == 0 { "none".to_owned() } else { grouped(part.holds) };
             let elsewhere = match part.asked {
                 0 | 1 => String::new(),
-                states => format!(" (this part of the goal held in {holds} of {})", counted(states, "state")),
+                states => format!(
+                    " (wanted: `{}`, which held in {holds} of {})",
+                    part.name,
+                    counted(states, "state")
+                ),
             };
             lines.push(format!("  {reason}{elsewhere}"));
         }
@@ -68,7 +72,7 @@ impl Obstacles {
             ("ran, but had no effect", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
-            ("disabled links", &held(&self.held_messages)),
+            ("messages held back by disabled links", &held(&self.held_messages)),
             ("disabled timers", &held(&self.held_timers)),
         ];
         let mut lines: Vec<String> =
@@ -82,8 +86,8 @@ impl Obstacles {
         // Last: in a lab with several parts, most of these belong to other ones.
         lines.extend(
             [
-                list("not sent in this search", &self.never_sent),
-                list("not set in this search", &self.never_set),
+                list("messages that were never sent", &self.never_sent),
+                list("timers that were never set", &self.never_set),
             ]
             .into_iter()
             .flatten(),
@@ -127,9 +131,9 @@ mod tests {
         };
         insta::assert_snapshot!(obstacles.lines().join("\n"), @r"
         ran, but had no effect: a, b, c, d, and 2 more
-        disabled links: server1 → client1 (3 Reply)
+        messages held back by disabled links: server1 → client1 (3 Reply)
         pruned 1 state in which `all clients are done` holds
-        not sent in this search: Vote
+        messages that were never sent: Vote
         ");
         assert!(Obstacles::default().lines().is_empty());
     }

@@ -83,7 +83,10 @@ impl<'a> Scope<'a> {
         }
 
         let finding = match self.extent {
-            Extent::All if !undecided.is_empty() => format!("no invariant is violated, but {}", undecided[0]),
+            Extent::All if !undecided.is_empty() => {
+                let lead = if undecided[0].starts_with("whether") { "it is not known " } else { "" };
+                format!("no invariant is violated, but {lead}{}", undecided[0])
+            }
             Extent::All if !is_passed || is_limited || lacks_liveness => {
                 "no invariant is violated, but a part of the check is open".to_owned()
             }
@@ -112,7 +115,7 @@ impl<'a> Scope<'a> {
         format!("{word}: {finding}")
     }
 
-    /// Returns how deep a breadth-first search got before its limit. The rounds of a reduced one are no depths.
+    /// Returns how deep a breadth-first search got before its limit. A reduced one counts rounds instead.
     fn complete_depth(&self) -> String {
         let Report { results, details, .. } = self.report;
         let is_plain = !self.report.is_reduced() && details.systems <= 1 && !details.has_fallen_back;
@@ -161,7 +164,11 @@ impl<'a> Scope<'a> {
                 format!("system: {}; {}", self.system(), self.network()),
             ],
             systems => {
-                vec![format!("checked: {checked}, in {states} of {} ({time})", counted(systems, "system"))]
+                vec![
+                    format!("checked: {checked}, in {states} of {} ({time})", counted(systems, "system")),
+                    "systems: generated automatically, by varying the options that you did not give"
+                        .to_owned(),
+                ]
             }
         };
 

@@ -67,7 +67,10 @@ pub(super) fn run(
         notes.extend(together::lines(&answer.report.details.shares));
     }
     if !request.implied.is_empty() {
-        let note = format!("searched a small system: {}", shell::line("", &request.implied).trim());
+        let note = format!(
+            "to keep the system small, this search added {}",
+            shell::line("", &request.implied).trim()
+        );
         notes.push(note.clone());
         summary.notes.push(note);
     }

@@ -8,6 +8,7 @@ mod tests;
 
 use std::ffi::OsString;
 
+use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgMatches, Command, Error};
 
@@ -30,7 +31,8 @@ pub fn parse(command: &mut Command, args: &[OsString]) -> Result<ArgMatches, Err
 
     let words = args.iter().filter(|word| *word != "help");
     let inner = words.fold(&*command, |command, word| command.find_subcommand(word).unwrap_or(command));
-    if let Some(tip) = tip(&error, inner).or_else(|| tip_for_other_command(&error, command)) {
+    let choices = choices(&error, inner);
+    if let Some(tip) = tip(&error, inner).or_else(|| tip_for_other_command(&error, command)).or(choices) {
         // The usage repeats clap's own suggestion.
         for kind in [
             ContextKind::SuggestedArg,
@@ -55,7 +57,8 @@ fn tip(error: &Error, command: &Command) -> Option<String> {
                 command.get_subcommands().filter(|it| !it.is_hide_set()).map(Command::get_name),
             );
             let guess = context(ContextKind::InvalidSubcommand)?;
-            let similar = meant(&guess, &names).map(|name| format!("did you mean '{name}'?"));
+            let similar = meant(&guess, &names).and_then(|name| command.find_subcommand(name));
+            let similar = similar.map(|it| with_help(it.get_name(), it.get_about()));
             let all = || (!names.is_empty()).then(|| format!("the commands are {}", names.join(", ")));
             similar.or_else(|| tip_for_option(&guess, &options)).or_else(all)
         }
@@ -93,6 +96,14 @@ fn tip_for_other_command(error: &Error, program: &mut Command) -> Option<String>
     })
 }
 
+/// Lists the common options, for an argument that resembles none.
+fn choices(error: &Error, command: &Command) -> Option<String> {
+    let common = options(command).into_iter().filter(|option| !option.is_hide_short_help_set());
+    let names = Vec::from_iter(common.filter_map(Arg::get_long)).join(", --");
+    let is_useful = error.kind() == ErrorKind::UnknownArgument && !names.is_empty();
+    is_useful.then(|| format!("the main options are --{names}"))
+}
+
 fn options(command: &Command) -> Vec<&Arg> {
     command.get_arguments().filter(|arg| arg.get_long().is_some() && !arg.is_hide_set()).collect()
 }
@@ -112,15 +123,22 @@ fn tip_for_option(guess: &str, options: &[&Arg]) -> Option<String> {
     let by_name = || {
         let names = Vec::from_iter(options.iter().filter_map(|option| option.get_long()));
         let name = meant(guess, &names)?;
-        options.iter().find(|option| option.get_long() == Some(name)).map(|option| described(option))
+
+        // `--faults` stands for several.
+        let is_meant = |long: &str| long == name || synonyms_of(&key(guess)).any(|other| other == long);
+        let meant = options.iter().filter(|option| option.get_long().is_some_and(is_meant));
+        Some(Vec::from_iter(meant.map(|option| described(option))).join("\n   or: "))
     };
     with_value(true).or_else(by_name).or_else(|| with_value(false))
 }
 
-/// Suggests an option with its help, so that the user sees whether it does what was meant.
 fn described(option: &Arg) -> String {
-    let help = option.get_help().map(ToString::to_string).unwrap_or_default();
-    format!("did you mean '{option}'?\n       {help}")
+    with_help(&option.to_string(), option.get_help())
+}
+
+/// Words a suggestion. The help lets the user see whether it does what was meant.
+fn with_help(spelling: &str, help: Option<&StyledStr>) -> String {
+    format!("did you mean '{spelling}'?\n       {}", help.map(ToString::to_string).unwrap_or_default())
 }
 
 fn values(option: &Arg) -> Vec<String> {
@@ -136,10 +154,7 @@ fn meant<'a>(guess: &str, names: &'a [impl AsRef<str>]) -> Option<&'a str> {
     let words = Vec::from_iter(telling_words(&guess));
 
     let find = |is_meant: &dyn Fn(&str) -> bool| names.iter().copied().find(|name| is_meant(name));
-    let by_synonym = |word: &String| {
-        let mut rows = SYNONYMS.iter().filter(|(_, synonyms)| synonyms.split(' ').any(|it| key(it) == *word));
-        rows.find_map(|(meant, _)| find(&|name| name == *meant))
-    };
+    let by_synonym = |word: &String| synonyms_of(word).find_map(|meant| find(&|name| name == meant));
     let by_word = |word: &String| {
         by_synonym(word)
             .or_else(|| find(&|name| key(name) == *word))
@@ -151,6 +166,12 @@ fn meant<'a>(guess: &str, names: &'a [impl AsRef<str>]) -> Option<&'a str> {
         .or_else(|| misspelt(&whole, &names))
         .or_else(|| words.iter().find_map(by_word))
         .or_else(|| find(&|name| whole.len() >= 3 && key(name).starts_with(&whole)))
+}
+
+/// Returns the names for which a [`key`] may stand.
+fn synonyms_of(word: &str) -> impl Iterator<Item = &'static str> {
+    let rows = SYNONYMS.iter().filter(move |(_, synonyms)| synonyms.split(' ').any(|it| key(it) == word));
+    rows.map(|(name, _)| *name)
 }
 
 /// Returns the nearest name, if about one letter in four is wrong at most.
@@ -168,6 +189,9 @@ fn telling_words(name: &str) -> impl Iterator<Item = String> {
 fn key(word: &str) -> String {
     let mut key = word.to_lowercase();
     key.retain(char::is_alphanumeric);
+    if let Some(stem) = key.strip_suffix("ies") {
+        return format!("{stem}y");
+    }
     if key.len() > 3 && key.ends_with('s') {
         key.pop();
     }

@@ -64,8 +64,13 @@ impl Entry {
     }
 
     fn has_changed(&self, name: &str, cell: &Cell) -> bool {
-        self.before.is_some()
-            && !column(self.before.as_ref(), name).is_some_and(|old| old.cells.contains(cell))
+        // A tick that moves on changes only the cell that gets it.
+        let is_same = |old: &Cell| {
+            (old.number, &old.text, old.hue) == (cell.number, &cell.text, cell.hue)
+                && (old.ticked || !cell.ticked)
+        };
+        let old = column(self.before.as_ref(), name).map_or(&[][..], |old| &old.cells);
+        self.before.is_some() && !old.iter().any(is_same)
     }
 }
 

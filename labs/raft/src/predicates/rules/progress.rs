@@ -184,12 +184,14 @@ pub(super) fn changes_are_finished(servers: &Servers<'_, '_>, number: usize) -> 
     if index > after.commit_index() || term_at(after, after.commit_index()) != Some(after.current_term()) {
         return None;
     }
-    let duty = match (newest.is_joint(), is_voter(newest, server)) {
-        (true, _) => "does not append C_new",
-        (false, false) => "goes on leading",
+    let (kind, duty) = match (newest.is_joint(), is_voter(newest, server)) {
+        (true, _) => ("C_old,new", "does not append C_new"),
+        (false, false) => ("C_new", "goes on leading although it is not a voter"),
         (false, true) => return None,
     };
     servers
         .never(number, &|later, _| later.role() != Role::Leader || later.configuration() != Some(newest))
-        .then(|| Breach::at(number, format!("{server} has committed {newest}, but {duty} (§6)")))
+        .then(|| {
+            Breach::at(number, format!("{server} has committed {kind} at index {index}, but {duty} (§6)"))
+        })
 }
