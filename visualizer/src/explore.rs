@@ -173,7 +173,7 @@ pub(crate) fn replay_definition() -> Command {
                 .value_name("FILE")
                 .value_parser(value_parser!(PathBuf))
                 .help(lab::TRACE_HELP))
-.arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to start at, which may be part of the test's setup"))
+.arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to start at"))
 .arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only report whether it still fails: exit code 10 if so, 0 if not, 20 if inconclusive"));
     show::with_view_options(command)
 }

@@ -94,6 +94,10 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         }
     };
     if !matches.get_flag("plain") && (!console.terminal || is_dumb()) {
+        if matches.contains_id("step") {
+            let _nobody_reads =
+                writeln!(console.err, "warning: without a terminal, `--step` needs `--plain`");
+        }
         let written = print(&trace, console);
         return console.written(written, ExitCode::Success);
     }

@@ -98,11 +98,11 @@ pub fn about<N: Node + Inspect>(
         Some(node) if check(node) => Outcome::holds(),
         Some(node) => {
             let configuration = match node.configuration() {
-                Some(configuration) => configuration.to_string(),
+                Some(configuration) => format!("the configuration {configuration}"),
                 None => "its initial configuration".to_owned(),
             };
             Outcome::fails(format!(
-                "{server} is {:?} in term {}, has {configuration}, commit_index {}, and a log that ends at {}",
+                "{server} is {:?} in term {} and uses {configuration}; its commit index is {}, and its last index {}",
                 node.role(),
                 node.current_term(),
                 node.commit_index(),

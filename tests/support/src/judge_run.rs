@@ -204,7 +204,7 @@ fn situation(run: &runner::Failure) -> Vec<String> {
     lines
 }
 
-/// The last event of each kind, and how often there was one. The last events of a run without a violation are mostly
+/// The latest event for each node and type of message or timer, and how often there was one. The last events of a run without a violation are mostly
 /// heartbeats; of those, one is enough. Half of the room is for the clients that wait.
 fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     let trace = run.trace();
@@ -235,7 +235,7 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     shown.extend(theirs.into_iter().take(EVENTS_SHOWN - shown.len()));
     shown.sort_by_key(|(place, ..)| *place);
     let part = if shown.len() < all { format!(" ({} of {all} kinds)", shown.len()) } else { String::new() };
-    let mut lines = vec![format!("The last event of each kind{part}:")];
+    let mut lines = vec![format!("The latest event for each node and type of message or timer{part}:")];
     lines.extend(shown.into_iter().map(|(place, count, timed)| {
         let times = if count > 1 { format!(" (the last of {})", grouped(count)) } else { String::new() };
         let start = format!("{:>10}  ", time(timed.at));

@@ -91,10 +91,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         [word, rest @ ..] if FOR_TESTS.iter().any(|guess| word == guess) => {
             return point_to_tests(rest, console);
         }
-        [word] | [_, word, ..]
-            if (args.len() == 1 || args[0] == "list")
-                && let Some(place) = where_listed(word) =>
-        {
+        _ if let Some(place) = args.iter().find(|word| *word != "list").and_then(where_listed) => {
             console.error(place);
             return ExitCode::Usage;
         }
@@ -144,7 +141,8 @@ fn where_listed(word: &OsString) -> Option<&'static str> {
         "traces" | "failures" => {
             "the traces are the files in `target/traces`; `cargo lab show` opens the newest"
         }
-        "strategies" | "options" | "parts" | "faults" => "`cargo lab search <LAB> --help` lists them",
+        "strategies" | "options" | "faults" => "`cargo lab search <LAB> --help` lists them",
+        "parts" => "`labs/<LAB>/README.md` lists the parts of a lab",
         "properties" | "invariants" => "`cargo lab search <LAB> --max-depth 1 --verbose` lists them",
         "tests" | "suites" => {
             "the suites are the files in `tests/`; `cargo test --test <SUITE> -- --list` lists their tests"

@@ -132,7 +132,7 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
 fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     if !why.meetings.is_empty() {
-        rows.push(heading("nodes that influenced two blamed fields"));
+        rows.push(heading("common causes of the blamed fields"));
     }
     for meeting in why.meetings.iter().take(style.limit(MEETINGS_MAX)) {
         let of = |step: usize, place: usize| {

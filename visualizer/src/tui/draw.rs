@@ -485,8 +485,8 @@ fn footer(app: &mut App, frame: &mut Frame<'_>, rect: Rect) {
         line.push(Role::Plain, after);
         line = line.fit(width, ">");
     } else if app.count().len() > 1 && app.message.is_none() {
-        line.push(Role::Strong, format!(" {}", app.count()));
-        line.push(Role::Dim, "  press g to go to that step");
+        line.push(Role::Strong, format!(" typed {}:", app.count()));
+        line.push(Role::Dim, " press g to go to that step");
         line = line.fit(room, ">");
     } else if let Some(text) = app.session.busy() {
         line.push(Role::Strong, format!(" {text}"));

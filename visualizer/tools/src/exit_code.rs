@@ -118,7 +118,7 @@ impl ExitCode {
             Self::GoalNotFound => "no visited state satisfies a goal",
             Self::HandlerPanicked => "a handler, or the set-up of the lab, panicked",
             Self::HandlerHung => "a handler hung",
-            Self::PredicatePanicked => "an invariant, goal or prune panicked, or killed the process",
+            Self::PredicatePanicked => "a property's own code panicked, or killed the process",
             Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
             Self::Livelock => "livelock: a fair run never reaches a goal",
             Self::Vacuous => "--strict found a `serde(skip)` field, or an invariant that checks nothing",
@@ -129,9 +129,7 @@ impl ExitCode {
             Self::Usage => "the command line is invalid",
             Self::DoesNotCompile => "the lab does not compile",
             Self::BadFile => "a file cannot be read, or is not a trace",
-            Self::NotRunning => {
-                "a cluster, one of its nodes, or a process of a search does not run or answer"
-            }
+            Self::NotRunning => "a cluster, a node or a search process is down or does not answer",
             Self::Internal => "internal error, or the lab's driver died",
         }
     }

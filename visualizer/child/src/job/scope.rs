@@ -299,7 +299,7 @@ impl<'a> Scope<'a> {
             (Extent::AllWithoutPauses, _) => "some executions with pauses between commands",
             (Extent::Depth(_), _) => "longer executions",
             (Extent::Sample, _) if self.job.is_verbose => {
-                "all other executions; invariants at some steps of the sample"
+                "all other executions; some states of the sample, since walks check invariants only now and then"
             }
             (Extent::Sample, _) => "all other executions",
             (_, Verdict::BudgetSpent(Budget::Time)) => "states beyond the time limit",

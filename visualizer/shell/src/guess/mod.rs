@@ -125,7 +125,9 @@ fn tip_for_option(guess: &str, options: &[&Arg]) -> Option<String> {
         let name = meant(guess, &names)?;
 
         // `--faults` stands for several.
-        let is_meant = |long: &str| long == name || synonyms_of(&key(guess)).any(|other| other == long);
+        let is_meant = |long: &str| {
+            long == name || telling_words(guess).any(|word| synonyms_of(&word).any(|other| other == long))
+        };
         let meant = options.iter().filter(|option| option.get_long().is_some_and(is_meant));
         Some(Vec::from_iter(meant.map(|option| described(option))).join("\n   or: "))
     };
