@@ -10,6 +10,8 @@ use crate::{launch, supervise};
 
 /// The lab whose options the command reference shows.
 const REFERENCE_LAB: &str = "raft";
+/// Its own options that are listed among the common ones.
+const OF_REFERENCE_LAB: [&str; 3] = ["--part ", "--spare ", "--admin "];
 
 pub(crate) fn is_asked(args: &[OsString]) -> bool {
     args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "--help" || arg == "-h")
@@ -97,11 +99,16 @@ fn excerpt(page: &str, verb: &str, lab: Option<&str>) -> Option<String> {
     let text = section(verb)?.replace(&format!(" {REFERENCE_LAB} "), &format!(" {lab} "));
     let mut lines = Vec::new();
     let mut is_of_lab = false;
+    let mut is_in_own_option = false;
     for line in text.split_once("\n\n")?.1.lines() {
         if !line.is_empty() && !line.starts_with(' ') {
             is_of_lab = ["This lab:", "Bounds:"].contains(&line);
         }
-        if !is_of_lab && !line.contains("--part ") {
+        // The description of an option is indented further than its name.
+        if !line.is_empty() && !line.starts_with("        ") {
+            is_in_own_option = OF_REFERENCE_LAB.iter().any(|option| line.contains(option));
+        }
+        if !is_of_lab && !is_in_own_option {
             lines.push(line);
         }
     }

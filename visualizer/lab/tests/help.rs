@@ -34,6 +34,7 @@ fn every_help_works_without_cargo_and_without_built_programs() {
     let other = help("search pingpong");
     assert!(other.starts_with("Usage: cargo lab search pingpong") && other.contains("--clients"), "{other}");
     assert!(!other.contains("--max-term") && !other.contains("--pre-vote"), "{other}");
+    assert!(!other.contains("LEARN") && other.contains("--strategy <NAME>"), "{other}");
 
     for words in ["search raft", "search pingpong"] {
         let short = answer(words, "-h");

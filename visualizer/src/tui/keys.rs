@@ -69,6 +69,7 @@ mod tests {
             "Up",
             "Down",
             "Home",
+            "End",
             "PageUp",
             "PageDown",
             "Delete",

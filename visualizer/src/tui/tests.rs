@@ -178,7 +178,8 @@ fn the_cause_of_the_demo_is_found_within_six_keys() {
     app.press(keys[0]);
     let text = screen(&mut app, 80, 24);
     assert!(
-        text.contains("acceptor2: 8 Prepare number=2") && text.contains("(affects proposer2), then 9"),
+        text.contains("acceptor2: step 8 Prepare number=2")
+            && text.contains("(affects proposer2.decision), then step 9"),
         "{text}"
     );
     for key in &keys[1..] {
@@ -353,7 +354,8 @@ fn clicks_select_steps_rows_and_panels() {
         line.chars().collect::<String>().find("4 Why").map(|byte| line[..byte].chars().count()).unwrap();
     let text = click(&mut app, u16::try_from(column).unwrap(), u16::try_from(row).unwrap(), down);
     assert_eq!(app.session.cursor.panel, Panel::Why);
-    let row = u16::try_from(text.lines().position(|line| line.contains("= acceptor2: 8")).unwrap()).unwrap();
+    let row =
+        u16::try_from(text.lines().position(|line| line.contains("= acceptor2: step 8")).unwrap()).unwrap();
     click(&mut app, 60, row, down);
     click(&mut app, 60, row, down);
     assert_eq!(app.session.step(), 9);
