@@ -260,7 +260,7 @@ mod tests {
         let refusal = |options: LabOptions| Paxos.scenario(&options).unwrap_err();
         let none = LabOptions { servers: Some(0), ..options("false") };
         insta::assert_snapshot!(refusal(none), @"a group needs a server; give `--servers 1` or more");
-        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is not a bool");
+        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is neither `true` nor `false`");
         let mut spare = options("false");
         spare.own.insert("spare".to_owned(), "1".to_owned());
         insta::assert_snapshot!(refusal(spare), @"the spare servers can never join; give `--alpha 2` or the like");

@@ -155,7 +155,7 @@ mod tests {
         insta::assert_snapshot!(refusal(|o| o.servers = Some(3)), @"pingpong has one server, not 3; leave `--servers` out");
         insta::assert_snapshot!(refusal(|o| o.clients = Some(0)), @"without clients nothing happens; give `--clients 1` or more");
         insta::assert_snapshot!(refusal(|o| o.workload = Some(" , ".to_owned())), @"`--workload` has no pings in it; give some, such as `--workload hello,bye`");
-        insta::assert_snapshot!(refusal(|o| drop(o.own.insert("pings".to_owned(), "many".to_owned()))), @"`--pings many` is not a u64");
+        insta::assert_snapshot!(refusal(|o| drop(o.own.insert("pings".to_owned(), "many".to_owned()))), @"`--pings many` is not a whole number, or is out of range");
     }
 }
 // END INSTRUCTOR ONLY

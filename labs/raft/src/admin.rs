@@ -117,7 +117,7 @@ impl AdminParser {
 impl CommandParser<AdminCommand, AdminResponse> for AdminParser {
     fn command(&self, text: &str) -> Result<AdminCommand, String> {
         let (name, argument) = text.split_once(':').unwrap_or((text, ""));
-        if argument.contains(':') {
+        if argument.contains(':') && argument.contains([',', ' ']) {
             return Err(format!(
                 "`{text}` is more than one command; separate them with `;`, as in `LEARN:4;CHANGE:1,2,4`"
             ));

@@ -508,7 +508,7 @@ mod tests {
         let refusal = |options: LabOptions| Raft.scenario(&options).unwrap_err();
         let none = LabOptions { servers: Some(0), ..options("false") };
         insta::assert_snapshot!(refusal(none), @"a group needs a server; give `--servers 1` or more");
-        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is not a bool");
+        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is neither `true` nor `false`");
     }
 
     #[test]
@@ -525,7 +525,7 @@ mod tests {
         assert_eq!(with("1", "LEARN:4 | CHANGE:1,2|").unwrap().system.len(), 7);
         assert_eq!(with("1", "").unwrap().system.len(), 5, "a cluster has spares and no administrator");
         let refusal = |spare: &str, admin: &str| with(spare, admin).unwrap_err();
-        insta::assert_snapshot!(refusal("0", "LEARN:4"), @"`--admin LEARN:4` names server4, but there are 3 servers; give more with `--spare`");
+        insta::assert_snapshot!(refusal("0", "LEARN:4"), @"`--admin LEARN:4` names server4, but there are 3 servers; add it with `--spare`, and with `LEARN` before it becomes a voter");
         insta::assert_snapshot!(refusal("1", "LEARN"), @"`` is not the number of a server, such as 4");
     }
 }

@@ -312,9 +312,9 @@ fn leader_has_majority() {
     holds(&predicate, &World::new(&[leader.clone(), fake(3, ""), fake(1, "").votes(1)]));
     let down = World::new(&[leader.clone(), fake(2, "").votes(1), fake(0, "")]).down(2);
     holds(&predicate, &down);
-    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 is still in term 0, server3 is still in term 0 [server1.role, server2.voted_for, server3.voted_for]");
+    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without a majority (server2 is still in term 0, server3 is still in term 0); its votes are at best only 1 of 3 voters {1,2,3} [server1.role, server2.voted_for, server3.voted_for]");
     let stolen = World::new(&[leader, fake(2, "").votes(3), fake(2, "")]);
-    insta::assert_snapshot!(fails(&predicate, &stolen), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 voted for server3, server3 has not voted [server1.role, server2.voted_for, server3.voted_for]");
+    insta::assert_snapshot!(fails(&predicate, &stolen), @"server1 is leader in term 2 without a majority (server2 voted for server3, server3 has not voted); its votes are at best only 1 of 3 voters {1,2,3} [server1.role, server2.voted_for, server3.voted_for]");
     // Half is not a majority.
     let half = [fake(1, "").votes(1).leads(), fake(1, "").votes(1), fake(0, ""), fake(0, "")];
     fails(&p::leader_has_majority(&group(4)), &World::new(&half));
@@ -369,7 +369,7 @@ fn committed_on_majority() {
     holds(&predicate, &World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]));
     holds(&predicate, &World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]).down(2));
     let forgotten = World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]).down(2).persisted(2, None);
-    insta::assert_snapshot!(fails(&predicate, &forgotten), @"server1 treats index 1 as committed (client1's command 1 of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
+    insta::assert_snapshot!(fails(&predicate, &forgotten), @"server1 treats index 1 (client1's command 1 of term 1) as committed; it is in the logs of {1}: only 1 of 3 voters {1,2,3} [server1.commit_index, server2.log, server3.log]");
     // The same index with another term is another entry.
     fails(&predicate, &World::new(&[committed, fake(2, "2a"), fake(0, "")]));
 }
@@ -663,7 +663,7 @@ fn snapshots_count_as_the_entries_that_they_replace() {
     insta::assert_snapshot!(fails(&complete, &World::new(&[fake(2, "1a").leads(), after(2, 1)])), @"server1 is leader in term 2, but at index 2, where server2 has committed a snapshot that ends with an entry of term 1, it has no entry [server1.log, server2.commit_index]");
     let majority = p::committed_on_majority(&group(3));
     holds(&majority, &World::new(&[after(2, 1), fake(2, "1a 1b"), fake(0, "")]));
-    insta::assert_snapshot!(fails(&majority, &World::new(&[after(2, 1), fake(2, "1a"), fake(0, "")])), @"server1 treats index 2 as committed (a snapshot that ends with an entry of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
+    insta::assert_snapshot!(fails(&majority, &World::new(&[after(2, 1), fake(2, "1a"), fake(0, "")])), @"server1 treats index 2 (a snapshot that ends with an entry of term 1) as committed; it is in the logs of {1}: only 1 of 3 voters {1,2,3} [server1.commit_index, server2.log, server3.log]");
     step_fails(
         &p::only_own_term_is_counted::<Fake>(),
         fake(2, "1a").leads(),
