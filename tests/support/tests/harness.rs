@@ -350,7 +350,7 @@ fn events_are_printed_for_a_single_test_or_on_request() {
     let (both, asked, one) =
         (printed(&[names[0], "t01"]), printed(&[names[0], "t01", "--show-output"]), printed(&names[..1]));
     for (output, has_events) in [(both, false), (asked, true), (one, true)] {
-        assert_eq!(output.contains(" there"), has_events, "{output}");
+        assert_eq!(output.contains(" to the failure"), has_events, "{output}");
         assert_eq!(output.matches("\nerror: ").count(), 1, "{output}");
     }
 }
@@ -528,7 +528,7 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
     assert_eq!((trace.steps.len(), trace.history.len() + 500), (500, record.steps.unwrap()));
     let broken = trace.steps.iter().position(|step| step.truth[0].holds == Some(false));
     assert_eq!(broken, Some(499));
-    let omitted = record.block.iter().position(|line| line.contains("before these")).unwrap();
+    let omitted = record.block.iter().position(|line| line.contains("but in the saved trace")).unwrap();
     let number = |line: &str| line.split([' ', '.']).find_map(|word| word.parse::<usize>().ok()).unwrap();
     assert_eq!(number(&record.block[omitted]) + 1, number(&record.block[omitted + 1]));
 }
