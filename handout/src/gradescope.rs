@@ -146,6 +146,8 @@ fn tool(source: &Tree) -> Result<Tree> {
                 || path.starts_with("handout/src/")
                 || path.starts_with("framework/portable/")
                 || path.starts_with("framework/relocation/")
+                || path.starts_with("visualizer/shell/")
+                || path.starts_with("visualizer/tools/")
                 || path.starts_with("handout/format/");
         if wanted {
             tool.0.insert(path.clone(), file.clone());
