@@ -42,7 +42,7 @@ fn lab_with(workspace: &str, library: &str, driver: &str, args: &[&str]) -> (i32
 
 /// The text with the numbers of its third line, which differ from run to run, masked.
 fn masked(out: &str) -> String {
-    let numbers = |line: &str| line.contains(" states, depth ");
+    let numbers = |line: &str| line.starts_with("searched ");
     let lines = out.lines().map(|line| if numbers(line) { "[numbers]" } else { line });
     lines.collect::<Vec<_>>().join("\n")
 }
