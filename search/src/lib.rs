@@ -135,6 +135,8 @@ pub use storage::space::NODES_MAX;
 #[doc(hidden)]
 pub use model::audit::{audit_enabled_events, certify_proofs};
 pub use model::faults::Faults;
+#[doc(hidden)]
+pub use model::handler::{Effect as TrialEffect, Subject as TrialSubject};
 pub use model::observe::Follower;
 pub use model::state::{State, StepError};
 

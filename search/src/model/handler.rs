@@ -13,7 +13,7 @@ use framework::testing::guard::{self, Panic, UNREPEATABLE, UNSUPPORTED};
 
 /// The effect of an event on a node.
 #[derive(Clone, Debug)]
-pub(crate) enum Effect {
+pub enum Effect {
     /// Nothing: the node is as before, and nothing was sent.
     None,
     /// A change.
@@ -62,12 +62,18 @@ impl Effect {
     }
 }
 
+/// Gets the number of an event, the node's bytes after it if they have changed, and the messages that were sent.
+type IsFamiliar<'a> = &'a mut dyn FnMut(usize, Option<&[u8]>, &[(Address, Payload)]) -> bool;
+
 /// A node on which events are tried.
 #[derive(Clone)]
-pub(crate) struct Subject {
-    pub(crate) address: Address,
-    pub(crate) local: Arc<Local>,
-    pub(crate) bytes: Arc<[u8]>,
+pub struct Subject {
+    /// Its address.
+    pub address: Address,
+    /// Its state.
+    pub local: Arc<Local>,
+    /// The bytes of that state.
+    pub bytes: Arc<[u8]>,
 }
 
 /// The outcome of one run of a handler. The trials of one node reuse it, since moving it takes longer than a small handler.
@@ -164,6 +170,36 @@ impl Subject {
         effects
     }
 
+    /// As [`try_all`](Self::try_all), but without notes, and a handler runs only once if `is_familiar` accepts its result.
+    pub fn try_sparingly(&self, events: &[Event], is_familiar: IsFamiliar<'_>) -> Vec<Effect> {
+        let [mut first, mut second] = <[Run; 2]>::default();
+        let mut copy = None;
+        let mut effects = Vec::with_capacity(events.len());
+
+        for (number, event) in events.iter().enumerate() {
+            let effect = self.run(&mut first, || Ok(Local::clone(&self.local)), event).and_then(|outcome| {
+                let changed = Some(&first.bytes[..]).filter(|bytes| *bytes != &self.bytes[..]);
+                if outcome.is_ok() && is_familiar(number, changed, &first.sent) {
+                    return Ok(self.change(&mut first));
+                }
+
+                second.local = None;
+                let again =
+                    self.run(&mut second, || copy.get_or_insert_with(|| self.rebuild()).clone(), event)?;
+                self.effect([outcome, again], &mut first, &second)
+            });
+            if effect.is_err() {
+                first.local = None;
+            }
+            effects.push(effect.unwrap_or_else(Effect::Unsound));
+        }
+
+        if let Some(problem) = self.touched() {
+            effects.fill(Effect::Unsound(problem));
+        }
+        effects
+    }
+
     /// Tries a single event on the node, with the same checks as [`try_all`](Self::try_all), but without notes.
     ///
     /// A copy that differs from the node makes the two runs differ, unless the handler overwrites the difference. So the
@@ -215,25 +251,7 @@ impl Subject {
                 if first.bytes != second.bytes || first.sent != second.sent {
                     return Err(difference(first, second));
                 }
-                // A reset may leave the bytes as they are, but it moves a deadline.
-                let is_changed = first.bytes[..] != self.bytes[..] || first.local().ended() != 0;
-                // A handler that saves two values and ends with the one saved before can be interrupted in between.
-                let is_idle =
-                    first.sent.is_empty() && first.interruptions == 0 && first.local().cancelled().is_empty();
-                if is_idle && !is_changed {
-                    return Ok(Effect::None);
-                }
-                let local = first
-                    .local
-                    .take_if(|_| is_changed)
-                    .map(|local| (Arc::new(local), first.bytes[..].into()));
-                let Run { interruptions, writes_idly, .. } = *first;
-                Ok(Effect::Change {
-                    local,
-                    sent: std::mem::take(&mut first.sent),
-                    interruptions,
-                    writes_idly,
-                })
+                Ok(self.change(first))
             }
             // A limit of the machine need not show in both runs, nor a node's own report of a difference.
             (Err(panic), _) | (_, Err(panic))
@@ -254,6 +272,23 @@ impl Subject {
                 causes(&self.local)
             )),
         }
+    }
+
+    /// Returns the effect of a run that has ended, and takes its node if that has changed.
+    #[inline]
+    fn change(&self, first: &mut Run) -> Effect {
+        // A reset may leave the bytes as they are, but it moves a deadline.
+        let is_changed = first.bytes[..] != self.bytes[..] || first.local().ended() != 0;
+        // A handler that saves two values and ends with the one saved before can be interrupted in between.
+        let is_idle =
+            first.sent.is_empty() && first.interruptions == 0 && first.local().cancelled().is_empty();
+        if is_idle && !is_changed {
+            return Effect::None;
+        }
+        let local =
+            first.local.take_if(|_| is_changed).map(|local| (Arc::new(local), first.bytes[..].into()));
+        let Run { interruptions, writes_idly, .. } = *first;
+        Effect::Change { local, sent: std::mem::take(&mut first.sent), interruptions, writes_idly }
     }
 
     /// Returns a copy of the node made from its bytes, or the problem with it.
