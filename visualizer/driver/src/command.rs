@@ -2,19 +2,21 @@
 
 mod auto;
 mod examine;
+mod given;
 mod output;
 mod prepare;
 mod search;
 
 use std::ffi::OsString;
 
-use child::job::{NoScenario, SearchOption};
+use child::job::{Job, NoScenario, SearchOption};
 use child::{Ending, Process};
 use explainer::Found;
 use framework::testing::Lab;
 use shell::{Console, ExitCode};
 use supervisor::{Activity, CancelToken, Supervision};
 
+pub use self::given::Prepared;
 use self::prepare::prepare;
 use crate::options::{self, Request};
 use crate::together::Together;
@@ -24,6 +26,7 @@ use crate::together::Together;
 enum Verb {
     Search,
     Doctor,
+    Prove,
 }
 
 impl Verb {
@@ -31,6 +34,7 @@ impl Verb {
         match self {
             Self::Search => "search",
             Self::Doctor => "doctor",
+            Self::Prove => "prove",
         }
     }
 }
@@ -67,19 +71,21 @@ pub(crate) fn run(
         Err(error) => return console.clap(&error).into(),
     };
 
-    if process.supervision.journal.is_some() {
-        limit_memory(&request);
-    }
-    let noted = process.supervision.note_text(Activity::SetUp, "the set-up of the lab");
-    let job = prepare(lab, &request, process);
-    drop(noted);
-
-    let code = match (job, verb) {
-        (Ok(job), Verb::Search) => search::run(lab, &request, job, console, found),
-        (Ok(job), Verb::Doctor) => examine::run(lab, &request, &job, console),
-        (Err(problem), _) => without_system(&problem, lab, verb, console),
+    let code = match set_up(lab, &request, process) {
+        Ok(job) if verb == Verb::Doctor => examine::run(lab, &request, &job, console),
+        Ok(job) => search::run(lab, &request, job, console, found),
+        Err(problem) => without_system(&problem, lab, verb, console),
     };
     Ending { code, ends_at_goal: request.options.contains(&SearchOption::UntilGoal) }
+}
+
+/// Builds the job of a request, within the limits of this process.
+fn set_up(lab: &dyn Lab, request: &Request, process: &Process) -> Result<Job, NoScenario> {
+    if process.supervision.journal.is_some() {
+        limit_memory(request);
+    }
+    let _noted = process.supervision.note_text(Activity::SetUp, "the set-up of the lab");
+    prepare(lab, request, process)
 }
 
 /// Limits the memory of this process, before any code of the lab builds a system.

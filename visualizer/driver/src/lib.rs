@@ -56,6 +56,8 @@ use framework::testing::Lab;
 use trace::question::Job;
 
 pub use child::Demo;
+#[doc(hidden)]
+pub use command::Prepared as PreparedSearch;
 pub use live::perform;
 
 /// The `main` of a lab's driver.

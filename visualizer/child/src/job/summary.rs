@@ -180,6 +180,12 @@ fn searched(report: &Report) -> String {
 }
 
 impl Summary {
+    /// Leaves out how much was searched.
+    #[must_use]
+    pub fn without_scope(self) -> Self {
+        Self { scope: Vec::new(), ..self }
+    }
+
     /// Adds how far the search has got.
     pub fn add_progress(&mut self, tracked: Tracked) {
         // More of a search that has missed its subject may miss it again.
