@@ -36,6 +36,23 @@ use crate::server::RaftServer;
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
 
+impl Raft {
+    /// Builds the system that the options describe from the nodes of any design.
+    #[doc(hidden)]
+    pub fn scenario_of<D: Reconfigurable + Default>(
+        design: &D,
+        options: &LabOptions,
+    ) -> Result<Scenario, String> {
+        scenario(design, options)
+    }
+
+    /// Returns the part that the options name.
+    #[doc(hidden)]
+    pub fn part_of(options: &LabOptions) -> Result<Option<u8>, String> {
+        part(options)
+    }
+}
+
 impl Lab for Raft {
     fn name(&self) -> &'static str {
         "raft"

@@ -6,7 +6,7 @@ use std::path::Path;
 use shell::Workspace;
 
 /// The commands whose first argument is a lab.
-const OF_LAB: [&str; 3] = ["search", "doctor", "explore"];
+const OF_LAB: [&str; 4] = ["search", "doctor", "explore", "prove"];
 /// The other commands that may come after their options. None of them changes a user's work.
 const OF_TRACE: [&str; 4] = ["show", "replay", "export", "locate"];
 /// Options that users put before the name of a trace, or in its place. Those commands need none.

@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{arrange, cluster, coverage, debug, help, locate, overview, supervise};
+use crate::{arrange, cluster, coverage, debug, help, locate, overview, prove, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -80,6 +80,8 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         {
             return help::of_driver(&lab.to_string_lossy(), &[&args[..1], rest].concat(), console);
         }
+        [word, rest @ ..] if word == "prove" => return prove::run(rest, console),
+        [help, word] if help == "help" && word == "prove" => return prove::run(&["--help".into()], console),
         [word, ..] if of_viewer(word) => return viewer(args, console),
         [help, word] if help == "help" && of_viewer(word) => {
             return viewer(&[word.clone(), "--help".into()], console);
@@ -196,6 +198,7 @@ pub(crate) fn definition() -> Command {
         .arg_required_else_help(true)
         .subcommand(of_lab("search", "Search the states of a lab's system for violations"))
         .subcommand(of_lab("doctor", "Find nondeterminism, unbounded growth and state explosion"))
+        .subcommand(of_lab("prove", crate::PROVE_ABOUT))
         .subcommand(of_viewer("watch"))
         .subcommand(
             Command::new("demo")

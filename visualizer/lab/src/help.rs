@@ -52,6 +52,13 @@ pub(crate) fn of_viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCod
     }
 }
 
+pub(crate) fn of_prover(lab: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    match built(&format!("{lab}-prover")) {
+        Some(prover) => launch::become_program(&prover, args, console),
+        None => from_manual("prove", Some(lab), console),
+    }
+}
+
 pub(crate) fn of_benchmark(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     let labs = Workspace::find(&console.here).map(|workspace| workspace.labs()).unwrap_or_default();
     match labs.iter().find_map(|lab| built(&format!("{lab}-bench"))) {

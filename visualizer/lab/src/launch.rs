@@ -53,11 +53,22 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
         console.error(error);
         ExitCode::Usage
     })?;
-    let Some(driver) = Packages::read(&workspace, console)?.program(lab, "driver") else {
-        console.error(format_args!("`labs/{lab}/driver` is not a program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
+    program_of_lab(&workspace, lab, "driver", otherwise, console)
+}
+
+/// Builds the program in a folder of a lab and returns its path, as [`driver_of`] does.
+pub(crate) fn program_of_lab(
+    workspace: &Workspace,
+    lab: &str,
+    folder: &str,
+    otherwise: &str,
+    console: &mut Console<'_>,
+) -> Result<PathBuf, ExitCode> {
+    let Some(program) = Packages::read(workspace, console)?.program(lab, folder) else {
+        console.error(format_args!("`labs/{lab}/{folder}` is not a program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
         return Err(ExitCode::Usage);
     };
-    build(&workspace, Program::OfLab(&driver), console).inspect_err(|code| {
+    build(workspace, Program::OfLab(&program), console).inspect_err(|code| {
         if *code == ExitCode::DoesNotCompile {
             console.error(format_args!(
                 "the lab `{lab}` does not compile, so it cannot run; see above{otherwise}"
@@ -168,7 +179,7 @@ pub(crate) enum Program<'a> {
     Binary(&'a str),
     /// An example.
     Example(&'a str),
-    /// A driver or a benchmark.
+    /// A driver, a prover or a benchmark.
     OfLab(&'a LabProgram),
     /// A binary that is compiled only when it is wanted, in a package of the same name.
     Wanted(&'a str),

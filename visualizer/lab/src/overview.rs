@@ -6,7 +6,7 @@ use shell::ExitCode;
 /// The commands of each group. `-h` describes those of the first, and only names the others.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("While you work on a lab", &["watch", "search", "show", "replay", "explore", "doctor", "submit"]),
-    ("To look deeper", &["locate", "debug", "coverage", "export"]),
+    ("To look deeper", &["prove", "locate", "debug", "coverage", "export"]),
     ("To get started", &["demo", "list", "update", "choose"]),
     ("To run a cluster", &["up", "ask", "status", "member", "down", "serve", "backup", "bench"]),
     ("For your own tools", &["schema"]),

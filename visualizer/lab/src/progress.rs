@@ -7,11 +7,11 @@ use supervisor::{Progress, ProgressCallback};
 use trace::numbers::{bytes, counted, grouped, seconds};
 
 /// The line; dropping it erases it.
-pub(crate) struct LiveLine(ProgressBar);
+pub struct LiveLine(ProgressBar);
 
 impl LiveLine {
     /// A line on the standard error output.
-    pub(crate) fn start() -> Self {
+    pub fn start() -> Self {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(10));
         // Plain characters: a screen reader reads braille spinners aloud.
         if let Ok(style) = ProgressStyle::with_template("{msg}") {
@@ -22,6 +22,14 @@ impl LiveLine {
 
     /// The callback that draws the line.
     pub(crate) fn callback(&self) -> ProgressCallback {
+        self.callback_with(text)
+    }
+
+    /// The same with another text.
+    pub fn callback_with(
+        &self,
+        text: impl Fn(&Progress) -> String + Send + Sync + 'static,
+    ) -> ProgressCallback {
         let bar = self.0.clone();
         Arc::new(move |progress| {
             bar.set_message(text(progress));

@@ -48,7 +48,7 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
 }
 
 /// Makes Ctrl-C end the search with a report, and a second Ctrl-C end it at once.
-fn listen_for_interrupts(cancel: &CancelToken) {
+pub fn listen_for_interrupts(cancel: &CancelToken) {
     let token = cancel.clone();
     // If signals cannot be caught, Ctrl-C ends this process, and the driver notices.
     let _not_here = ctrlc::set_handler(move || {
@@ -57,6 +57,11 @@ fn listen_for_interrupts(cancel: &CancelToken) {
         }
         token.cancel();
     });
+}
+
+/// Whether an explanation may build the lab, to find the lines that ran.
+pub fn may_build_lines() -> bool {
+    env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off") && !launch::is_driver_given()
 }
 
 fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
@@ -80,8 +85,7 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
         }
     };
     let code = ExitCode::from_number(answer.code).unwrap_or(ExitCode::Internal);
-    let is_wanted = env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
-    let may_build = is_wanted && found.len() == 1 && !launch::is_driver_given();
+    let may_build = found.len() == 1 && may_build_lines();
     let written = found.into_iter().try_for_each(|found| print_found(found, may_build, console));
     let written = written
         .and_then(|()| console.out.write_all(answer.out.as_bytes()))

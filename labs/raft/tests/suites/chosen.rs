@@ -5,26 +5,18 @@ use std::env;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
-use raft_variants::{ALL, CURT, Flaw, QUIRKY, TIMED, Variant, WaitsOut};
+use raft_variants::{Flaw, QUIRKS, Variant, WaitsOut, right};
 
 use crate::nulls::Null;
 
 /// The variable with the name of the design.
 pub(crate) const DESIGN: &str = "RAFT_SUITES_DESIGN";
 
-/// The names of [`QUIRKY`].
-const QUIRKS: [&str; 3] = ["counts-late-votes", "refuses-repeats", "match-may-shrink"];
-
 /// The parts to which the quirks belong.
 const QUIRKY_PARTS: [&str; 4] = ["part1", "part2", "part3", "part4"];
 
 /// The designs on which part 9 runs, with the leases of [`WaitsOut`].
 const WITH_LEASES: [&str; 3] = ["naive", "etcd-like", "batching"];
-
-/// The correct designs, by name.
-fn right() -> impl Iterator<Item = (&'static str, Variant)> {
-    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)]).chain(TIMED)
-}
 
 /// The names of the correct designs on which the suite of a part runs.
 pub(crate) fn right_in(part: &'static str) -> impl Iterator<Item = &'static str> {

@@ -3,7 +3,8 @@
 /// Each name, with its synonyms separated by spaces. Plurals and words such as `max` need no entry.
 pub(super) const SYNONYMS: &[(&str, &str)] = &[
     // Commands
-    ("search", "check verify model-check mc run find fuzz simulate bfs dfs prove"),
+    ("search", "check verify model-check mc run find fuzz simulate bfs dfs"),
+    ("prove", "proof certify exhaust"),
     ("show", "view viewer visualize viz open inspect display print step trace explain ui tui gui"),
     ("replay", "rerun reproduce repro recheck retry"),
     ("explore", "interactive play repl"),

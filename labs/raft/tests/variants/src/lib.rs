@@ -17,7 +17,7 @@ use framework::Address;
 use raft::{Design, Options, Reconfigurable};
 
 pub use client::{VariantAdmin, VariantClient};
-pub use named::{ALL, CURT, QUIRKY, TIMED};
+pub use named::{ALL, CURT, QUIRKS, QUIRKY, TIMED, right};
 pub use server::{VariantServer, WaitingServer, WaitsOut};
 pub use variant::{Flaw, Variant};
 

@@ -247,3 +247,11 @@ pub const TIMED: [(&str, Variant); 5] = [
     ("all-timed", Variant { quirk: Quirk::AllTimed, ..ETCD_LIKE }),
     ("prevote-at-start", Variant { quirk: Quirk::AsksAtStart, ..ETCD_LIKE }),
 ];
+
+/// The names of [`QUIRKY`].
+pub const QUIRKS: [&str; 3] = ["counts-late-votes", "refuses-repeats", "match-may-shrink"];
+
+/// The correct designs, by name.
+pub fn right() -> impl Iterator<Item = (&'static str, Variant)> {
+    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)]).chain(TIMED)
+}

@@ -1,0 +1,158 @@
+//! The systems that each part proves, the defaults of a system that the user describes, and their titles.
+
+use std::collections::BTreeSet;
+
+use framework::Address;
+use framework::testing::{CommandParser, LabOptions};
+use prove::{Arguments, System};
+use raft::{AdminCommand, AdminParser};
+use trace::numbers::counted;
+
+/// The list of each part. Each row has the options that differ from the defaults.
+const LISTS: [(&str, &[&str]); 4] = [
+    ("2", &["max-term=2", "servers=4", "max-term=4", "servers=5"]),
+    (
+        "3",
+        &["max-term=1", "max-term=2", "servers=5 max-term=1", "clients=2 max-term=1", "max-term=3 max-log=2"],
+    ),
+    ("4", &["servers=1", "max-term=1", "max-term=2", "servers=5 max-term=1", "max-term=3 max-log=2"]),
+    (
+        "8",
+        &[
+            "servers=1 max-term=3",
+            "servers=1 clients=1",
+            "servers=2",
+            "servers=2 crashes=2",
+            "admin=LEARN:4;LEARN:5;CHANGE:3,4,5 max-term=1",
+            "servers=3",
+        ],
+    ),
+];
+
+const PARTS: &str = "2 elections, 3 replication, 4 persistence, 8 membership";
+const WORKLOAD: &str = "PUT:k:%a";
+/// No proof gets anywhere near it.
+const TERM_MAX: u64 = 1000;
+
+/// The options that a title describes in words.
+const DESCRIBED: [&str; 9] =
+    ["part", "servers", "spare", "admin", "clients", "workload", "crashes", "max-term", "max-log"];
+
+/// Returns the list of a part if nothing else is given, and otherwise the one system of the options.
+pub(crate) fn systems(given: &Arguments) -> Result<Vec<System>, String> {
+    let part = match given.get("part") {
+        Some(part) => part.trim_start_matches("part"),
+        None if given.is_empty() => return Err(format!("name a part, as in `--part 3`: {PARTS}")),
+        None if given.contains_key("admin") || number(given, "spare") > 0 => "8",
+        None if number(given, "crashes") > 0 => "4",
+        None => "3",
+    };
+    let Some((_, rows)) = LISTS.iter().find(|(name, _)| *name == part) else {
+        return Err(format!("`--part {part}` has no proofs; these parts have: {PARTS}"));
+    };
+
+    if given.keys().any(|name| name != "part") {
+        return Ok(vec![system(part, given)?]);
+    }
+    let options = |row: &str| {
+        let pairs = row.split(' ').filter_map(|option| option.split_once('='));
+        pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    };
+    rows.iter().map(|row| system(part, &options(row))).collect()
+}
+
+/// Returns the value of an option. The lab reports one that is not a number.
+fn number(arguments: &Arguments, name: &str) -> u64 {
+    arguments.get(name).and_then(|value| value.parse().ok()).unwrap_or_default()
+}
+
+fn default(arguments: &mut Arguments, name: &str, value: impl ToString) {
+    arguments.entry(name.to_owned()).or_insert_with(|| value.to_string());
+}
+
+/// Fills in the defaults.
+fn system(part: &str, given: &Arguments) -> Result<System, String> {
+    let mut all = given.clone();
+    default(&mut all, "part", part);
+    default(&mut all, "servers", 3);
+    default(&mut all, "clients", u8::from(matches!(part, "3" | "4") || given.contains_key("workload")));
+    default(&mut all, "max-term", 2);
+    if part == "4" {
+        default(&mut all, "crashes", 2);
+    }
+
+    let servers = number(&all, "servers");
+    if servers + number(&all, "clients") > prover::NODES_MAX as u64 || number(&all, "max-term") > TERM_MAX {
+        return Err(format!("a proof takes at most {} nodes and {TERM_MAX} terms", prover::NODES_MAX));
+    }
+
+    if part == "8" {
+        // A new server replaces the last one.
+        let staying = String::from_iter((1..servers).map(|server| format!("{server},")));
+        default(&mut all, "admin", format!("LEARN:{new};CHANGE:{staying}{new}", new = servers + 1));
+    }
+    let admin = all.get("admin").cloned().unwrap_or_default();
+    let texts = Vec::from_iter(admin.split([';', '|']).map(str::trim).filter(|text| !text.is_empty()));
+    let commands = texts.iter().map(|text| AdminParser.command(text)).collect::<Result<Vec<_>, _>>()?;
+    if all.contains_key("admin") {
+        let last = AdminParser::servers(&texts)?.iter().filter_map(|server| server.number()).max();
+        default(&mut all, "spare", u64::from(last.unwrap_or_default()).saturating_sub(servers));
+    }
+
+    // A leader may append every copy of a request, so logs need a bound.
+    if number(&all, "clients") > 0 {
+        default(&mut all, "workload", WORKLOAD);
+        let entries = entries(&all, &commands);
+        default(&mut all, "max-log", entries);
+    }
+    Ok(System { title: title(&all, &commands), arguments: all })
+}
+
+/// Returns the length of a log with all commands, and with a no-op for each term.
+fn entries(all: &Arguments, commands: &[AdminCommand]) -> u64 {
+    let workload = all.get("workload").map(|text| text.replace(['\r', '\n'], ","));
+    let of_client = LabOptions { workload, ..LabOptions::default() }.commands().unwrap_or_default().len();
+    let changes = commands.iter().filter(|it| matches!(it, AdminCommand::ChangeMembership { .. })).count();
+    number(all, "clients") * of_client as u64 + (commands.len() + changes) as u64 + number(all, "max-term")
+}
+
+/// Writes a set of servers as `{1,2,4}`.
+pub(crate) fn numbers(servers: &BTreeSet<Address>) -> String {
+    let numbers = servers.iter().filter_map(|server| Some(server.number()?.to_string()));
+    format!("{{{}}}", Vec::from_iter(numbers).join(","))
+}
+
+/// Describes a system: `{1,2}→{1,3}, crashes, up to term 2`.
+fn title(all: &Arguments, commands: &[AdminCommand]) -> String {
+    let servers = number(all, "servers");
+    let first = BTreeSet::from_iter((1..=servers as u16).map(Address::server));
+    let mut voters = vec![numbers(&first)];
+    for command in commands {
+        if let AdminCommand::ChangeMembership { voters: new, .. } = command {
+            voters.push(numbers(new));
+        }
+    }
+
+    let mut parts = match all.get("admin").filter(|_| !commands.is_empty()) {
+        Some(admin) if voters.len() > 1 && !admin.contains('|') => vec![voters.join("→")],
+        Some(admin) => vec![counted(servers, "server"), admin.clone()],
+        None => vec![counted(servers, "server")],
+    };
+    if let clients @ 1.. = number(all, "clients") {
+        let workload = all.get("workload").filter(|workload| *workload != WORKLOAD);
+        parts.push(format!(
+            "{} with {}",
+            counted(clients, "client"),
+            workload.map_or("a PUT", String::as_str)
+        ));
+    }
+    if number(all, "crashes") > 0 {
+        parts.push("crashes".to_owned());
+    }
+
+    let others = all.iter().filter(|(name, _)| !DESCRIBED.contains(&name.as_str()));
+    parts.extend(others.map(|(name, value)| format!("--{name} {value}")));
+    let log = all.get("max-log").map(|max| format!(" and index {max}")).unwrap_or_default();
+    parts.push(format!("up to term {}{log}", number(all, "max-term")));
+    parts.join(", ")
+}

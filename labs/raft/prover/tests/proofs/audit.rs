@@ -1,0 +1,145 @@
+//! The engine, with the real network and in its own order, must find nothing that a proof has missed.
+
+use framework::testing::{Event, Guidance, Lab, LabOptions, variants};
+use libtest_mimic::Trial;
+use prover::{Problem, Prover, Stop};
+use raft::predicates::{describe_shape, term_above};
+use raft::{Handout, Raft, Reconfigurable};
+use raft_prover::Bounds;
+use raft_variants::Flaw;
+use search::{Query, State, Strategy, Verdict};
+
+use crate::other::{Other, index_above};
+use crate::trial;
+
+#[derive(Clone, Copy, Debug)]
+struct Case {
+    servers: u16,
+    clients: u16,
+    /// It may name one spare server.
+    admin: &'static str,
+    max_term: u32,
+    max_log: u64,
+    crashes: u16,
+    /// The states of a reduced search, and the steps of guided walks if that does not end.
+    effort: u64,
+}
+
+const ELECTION: Case =
+    Case { servers: 3, clients: 0, admin: "", max_term: 2, max_log: 8, crashes: 0, effort: 3000 };
+const SMALL: [Case; 4] = [
+    Case { servers: 1, admin: "LEARN:2;CHANGE:2", crashes: 1, ..ELECTION },
+    Case { servers: 2, admin: "LEARN:3;CHANGE:1,3", ..ELECTION },
+    Case { clients: 1, max_log: 2, ..ELECTION },
+    Case { servers: 2, clients: 1, max_log: 2, crashes: 2, ..ELECTION },
+];
+const LARGE: Case = Case { admin: "LEARN:4;CHANGE:1,2,4", effort: 100_000, ..ELECTION };
+
+/// A bug can make the states of a node endless.
+const STATES_OF_BUG: usize = 10_000;
+
+pub(crate) fn trials() -> Vec<Trial> {
+    let mut trials = vec![
+        trial("audit::reference", || is_proved(Handout, &SMALL)),
+        trial("audit::reference_large", || is_proved(Handout, &[LARGE])),
+        // `tests/bugs` runs it with each seeded bug.
+        trial("audit::seeded_bug", || is_not_falsely_proved(Handout)).with_ignored_flag(true),
+    ];
+
+    for (name, _) in raft_variants::right() {
+        trials.push(trial(format!("audit::design::{name}"), || is_proved(Other::named(name), &SMALL)));
+        let large = trial(format!("audit::large::{name}"), || is_proved(Other::named(name), &[LARGE]));
+        trials.push(large.with_ignored_flag(true));
+    }
+
+    for (flaw, base) in variants::<Flaw>()[1..].iter().zip(["quiet", "etcd-like", "batching"].iter().cycle())
+    {
+        let design = Other::named(&format!("{base}+{flaw}"));
+        trials.push(trial(format!("audit::flaw::{base}+{flaw}"), move || is_not_falsely_proved(design)));
+    }
+    trials
+}
+
+fn is_proved<D: Reconfigurable + Default + Copy>(design: D, cases: &[Case]) {
+    for case in cases {
+        let (problem, query, start) = set_up(design, *case);
+        let unreachable = audit(&problem, query, &start, usize::MAX);
+        assert!(unreachable.as_ref().is_ok_and(Vec::is_empty), "{case:?}: {unreachable:?}");
+    }
+}
+
+/// Audits a proof if there is one. Otherwise it audits the superset alone, which then has states that violate properties.
+fn is_not_falsely_proved<D: Reconfigurable + Default + Copy>(design: D) {
+    for case in SMALL {
+        let (mut problem, mut query, start) = set_up(design, case);
+        let mut result = audit(&problem, query.clone(), &start, STATES_OF_BUG);
+
+        if matches!(result, Err(Stop::Suspected(_))) {
+            problem.scenario.invariants.clear();
+            problem.scenario.step_invariants.clear();
+            query.settings.invariants.clear();
+            query.settings.step_invariants.clear();
+            result = audit(&problem, query, &start, STATES_OF_BUG);
+        }
+        assert!(!matches!(result, Err(Stop::Unsupported(_))), "{case:?}: {result:?}");
+    }
+}
+
+/// Proves a system, and searches it for a violation or a state outside the superset. Returns the unreachable goals.
+fn audit(problem: &Problem, mut query: Query, start: &State, max_states: usize) -> Result<Vec<String>, Stop> {
+    let mut may_continue = |states| states < max_states;
+    let mut prover = Prover::new(problem, &mut may_continue);
+    let proof = prover.prove()?;
+    let unreachable = proof.unreachable.clone();
+    query.settings.invariants.push(prover.audit(proof));
+
+    for strategy in [Strategy::Bfs, Strategy::Guided] {
+        query.strategy = strategy;
+        query.reduce = strategy == Strategy::Bfs;
+        let results = query.run(start).expect("the options combine").results;
+        match results.verdict {
+            Verdict::Exhausted => break,
+            Verdict::BudgetSpent(_) => {}
+            verdict => {
+                panic!("a false proof: {verdict} after {:#?}", results.trace.map(|trace| trace.events))
+            }
+        }
+    }
+    Ok(unreachable)
+}
+
+fn set_up<D: Reconfigurable + Default + Copy>(design: D, case: Case) -> (Problem, Query, State) {
+    let spare = if case.admin.is_empty() { "0" } else { "1" };
+    let defaults = Raft.options().into_iter().map(|option| (option.name, option.default));
+    let own = defaults.chain([("steps", "true"), ("admin", case.admin), ("spare", spare)]);
+    let options = LabOptions {
+        servers: Some(case.servers),
+        clients: Some(case.clients),
+        workload: Some("PUT:k:v".to_owned()),
+        seed: 0,
+        own: own.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+    };
+
+    let bounds =
+        Bounds { max_term: case.max_term, max_log: Some(case.max_log), has_crashes: case.crashes > 0 };
+    let problem = raft_prover::problem(design, &options, bounds).expect("the options are valid");
+
+    let mut scenario = Raft::scenario_of(&design, &options).expect("the options are valid");
+    scenario.goals.clear();
+    scenario.monitors.clear();
+    let mut query = Query::of(&scenario);
+    query.settings =
+        query.settings.threads(1).max_states(case.effort).crashes(case.crashes).restarts(case.crashes);
+    query.settings.prunes =
+        vec![term_above::<D::Server>(case.max_term.into()), index_above::<D::Server>(case.max_log)];
+    query.guidance = Guidance::default().abstracting(describe_shape::<D::Server>);
+
+    // A search prunes nothing while an `init` waits for a choice.
+    let mut start = State::initial(&scenario.system).expect("the nodes start");
+    let delivery = &query.settings.delivery;
+    let is_choice = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice());
+    while let Some(choice) = start.events(delivery).into_iter().rfind(is_choice) {
+        start = start.step(&choice, delivery).expect("the option is offered");
+    }
+    (problem, query, start)
+}

@@ -1,0 +1,157 @@
+//! The command, as a process: its rows, exit codes, traces and JSON.
+
+use std::process::Command;
+
+use libtest_mimic::Trial;
+use serde_json::Value;
+use tempfile::TempDir;
+use trace::TraceFile;
+
+use crate::other::{DESIGN, TRAP};
+use crate::trial;
+
+/// No leader is asked for this change before its log has two entries. In the superset, one is.
+const TINY_CHANGE: &str = "--part 8 --servers 1";
+
+pub(crate) fn trials() -> Vec<Trial> {
+    let mut trials = vec![
+        trial("command::every_list_is_proved_for_the_reference", lists),
+        trial("command::a_violation_has_a_saved_trace", violations),
+        trial("command::limits_and_other_features_are_unknown", unknown),
+        trial("command::a_proof_in_which_nothing_happens_is_no_success", vacuous),
+        trial("command::bad_options_are_refused", refused),
+    ];
+
+    for (trap, code) in [("panic", 14), ("hang", 15), ("abort", 17), ("flip", 30)] {
+        trials.push(trial(format!("command::a_real_{trap}_is_a_failure"), move || {
+            let run = Run::of(&[(DESIGN, "quiet"), (TRAP, &format!("{trap}@2"))], TINY_CHANGE);
+            assert!(run.code == code && run.text.starts_with("violated  {1}→{2}"), "{run:?}");
+        }));
+        trials.push(trial(format!("command::an_impossible_{trap}_is_no_failure"), move || {
+            let run = Run::of(&[(DESIGN, "quiet"), (TRAP, &format!("{trap}@1"))], TINY_CHANGE);
+            assert!(run.code == 0 && run.text.contains("by an exhaustive search"), "{run:?}");
+        }));
+    }
+    trials
+}
+
+#[derive(Debug)]
+struct Run {
+    code: i32,
+    /// Both outputs.
+    text: String,
+    folder: TempDir,
+}
+
+impl Run {
+    /// Runs the command on the design that the variables name, or else on the reference.
+    fn of(variables: &[(&str, &str)], options: &str) -> Self {
+        let mut command = match variables {
+            [] => Command::new(env!("CARGO_BIN_EXE_raft-prover")),
+            _ => Command::new(std::env::current_exe().expect("the test is a file")),
+        };
+        let folder = TempDir::new().expect("there is room for a folder");
+        command.args(options.split_whitespace()).current_dir(&folder);
+        command.envs(variables.iter().copied()).env("TESTKIT_LINES", "off").env_remove("COLUMNS");
+
+        let output = command.output().expect("the program starts");
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        Self { code: output.status.code().expect("it exits by itself"), text, folder }
+    }
+
+    fn json(&self) -> Value {
+        serde_json::from_str(&self.text).unwrap_or_else(|_| panic!("{self:?}"))
+    }
+}
+
+fn lists() {
+    for (part, property) in [
+        (2, "election safety"),
+        (3, "leader completeness"),
+        (4, "term, vote and log are persisted"),
+        (8, "new voters have caught up"),
+    ] {
+        let json = Run::of(&[], &format!("--part {part} --json --max-time 1h")).json();
+        assert!(json["verdict"] == "proved" && json["exit_code"] == 0, "{json}");
+
+        let rows = json["systems"].as_array().expect("it is a list");
+        assert!(rows.len() > 3, "{json}");
+        for row in rows {
+            let properties = row["properties"].as_array().expect("it is a list");
+            assert!(row["method"] == "superset" && properties.contains(&property.into()), "{row}");
+        }
+    }
+
+    // A leader's view does not show whether the learner has a client's entry.
+    let run = Run::of(&[], "--part 8 --clients 1 --max-term 1 --json");
+    assert_eq!(run.json()["systems"][0]["method"], "superset");
+}
+
+fn violations() {
+    for (design, options, property) in [
+        ("naive+VotesAgain", "--part 2", "one vote a term"),
+        ("quiet+CountsOldTerms", "--part 3", "only entries of its own term are committed by a leader"),
+        // Only a crash inside a handler shows it.
+        ("quiet+SavesLate", "--part 4 --clients 0 --steps false", "a leader has the votes of a majority"),
+        // No search gets this deep.
+        ("etcd-like+NeverGoesBack", "--part 8 --servers 3", "the newest configuration in the log is used"),
+    ] {
+        let run = Run::of(&[(DESIGN, design)], &format!("{options} --json --trace t.json"));
+        let json = run.json();
+        assert!(
+            run.code == 10 && json["verdict"] == "violated" && json["violation"]["name"] == property,
+            "{run:?}"
+        );
+
+        let trace = TraceFile::load(&run.folder.path().join("t.json")).expect("the trace was saved");
+        assert_eq!(trace.verdict.name, property);
+        assert!(
+            trace.origin.command.starts_with("cargo lab prove raft --") && trace.events().count() < 30,
+            "{run:?}"
+        );
+    }
+}
+
+fn unknown() {
+    for (options, code, reason) in [
+        ("--part 8 --max-term 9 --max-time 100ms", 20, "its time ran out"),
+        ("--part 8 --max-term 9 --max-memory 20M", 21, "the memory limit"),
+        ("--part 3 --links fifo", 20, "do not cover fifo links"),
+        ("--part 3 --lease", 20, "do not cover leases"),
+        ("--part 3 --read-index", 20, "which looks at"),
+        ("--part 3 --check-quorum", 20, "which looks at"),
+    ] {
+        let run = Run::of(&[], options);
+        assert!(run.code == code && run.text.starts_with("unknown ") && run.text.contains(reason), "{run:?}");
+        assert!(!run.text.contains("checked:"), "{run:?}");
+    }
+
+    let run =
+        Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], "--part 8 --max-term 1 --servers 4 --max-time 3s");
+    assert!(run.code == 20 && run.text.starts_with("unknown "), "{run:?}");
+}
+
+fn vacuous() {
+    for (options, goal) in [
+        ("--admin CHANGE:1,2,4 --max-term 1", "the voters become {1,2,4}"),
+        ("--part 2 --max-term 0", "a server is leader"),
+    ] {
+        let run = Run::of(&[], options);
+        assert!(run.code == 12 && run.text.contains(&format!("no execution reaches `{goal}`")), "{run:?}");
+    }
+}
+
+fn refused() {
+    for (options, error) in [
+        ("", "name a part"),
+        ("--part 5", "has no proofs"),
+        ("--servers 0", "needs a server"),
+        ("--servers 60000", "at most 12 nodes"),
+        ("--admin JOIN:4", "is not a command"),
+        ("--part 8 --spare 0", "add it with `--spare`"),
+        ("--part 3 --strategy bfs", "unexpected argument"),
+    ] {
+        let run = Run::of(&[], options);
+        assert!(run.code == 64 && run.text.starts_with("error: ") && run.text.contains(error), "{run:?}");
+    }
+}

@@ -1,0 +1,42 @@
+//! What a lab supplies to have proofs.
+
+use std::collections::BTreeMap;
+
+use child::job::Job;
+use framework::testing::Lab;
+use prover::Problem;
+
+/// Options of `search` that describe a system: their names without dashes, and their values.
+pub type Arguments = BTreeMap<String, String>;
+
+/// One row of the report.
+#[derive(Clone, Debug)]
+pub struct System {
+    /// Its description, with its bounds.
+    pub title: String,
+    /// Its options, with all defaults that differ from those of `search`.
+    pub arguments: Arguments,
+}
+
+/// A lab that has proofs.
+pub trait Provable {
+    /// The lab whose searches and traces confirm failures.
+    fn lab(&self) -> &dyn Lab;
+
+    /// Adapts the help of the lab's options to proofs, and adds examples.
+    fn describe(&self, command: clap::Command) -> clap::Command;
+
+    /// Returns the systems that the user's options ask for, the smallest first.
+    ///
+    /// # Errors
+    ///
+    /// With what to give instead.
+    fn systems(&self, given: &Arguments) -> Result<Vec<System>, String>;
+
+    /// Returns the problem that has the same executions and properties as a search.
+    ///
+    /// # Errors
+    ///
+    /// With the feature that proofs do not cover.
+    fn problem(&self, job: &Job) -> Result<Problem, String>;
+}

@@ -1,0 +1,220 @@
+//! The rows of the report and its conclusion, as text and as JSON.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use shell::{Console, ExitCode};
+use trace::numbers::{counted, seconds};
+use trace::text::{one_line, wrapped};
+
+use crate::attempt::{Method, Outcome};
+use crate::options::Request;
+use crate::provable::System;
+
+/// The columns before the description of a system.
+const INDENT: usize = 10;
+
+/// The result for one system.
+pub(crate) struct Row<'a> {
+    pub(crate) system: &'a System,
+    pub(crate) outcome: Outcome,
+    pub(crate) elapsed: Duration,
+}
+
+impl Row<'_> {
+    fn verdict(&self) -> &'static str {
+        match self.outcome {
+            Outcome::Proved(_) => "proved",
+            Outcome::Failed(_) => "violated",
+            Outcome::Suspected(_) | Outcome::Unsupported(_) | Outcome::Stopped(_) => "unknown",
+        }
+    }
+
+    fn code(&self) -> ExitCode {
+        let of_number = |number| ExitCode::from_number(number).unwrap_or(ExitCode::Internal);
+        match &self.outcome {
+            Outcome::Proved(proved) if proved.unreachable.is_empty() => ExitCode::Success,
+            Outcome::Proved(_) => ExitCode::GoalNotFound,
+            Outcome::Suspected(_) | Outcome::Unsupported(_) => ExitCode::BudgetSpent,
+            Outcome::Stopped(code) => of_number(*code),
+            Outcome::Failed(answer) => of_number(answer.rest.code),
+        }
+    }
+
+    pub(crate) fn has_finding(&self) -> bool {
+        matches!(self.outcome, Outcome::Failed(_)) || self.code() == ExitCode::GoalNotFound
+    }
+
+    /// Prints the error of an attempt that has no report, such as an invalid option, and returns its exit code.
+    pub(crate) fn print_error(&self, console: &mut Console<'_>) -> Option<ExitCode> {
+        let Outcome::Failed(answer) = &self.outcome else { return None };
+        let _nobody_reads = console.err.write_all(answer.rest.err.as_bytes());
+        (answer.found.is_empty() && answer.rest.out.is_empty()).then(|| self.code())
+    }
+
+    fn crashes(&self) -> Option<&String> {
+        self.system.arguments.get("crashes").filter(|count| count.parse() != Ok(0))
+    }
+
+    /// Returns what the verdict alone does not say.
+    fn remark(&self) -> Option<String> {
+        Some(match &self.outcome {
+            Outcome::Proved(proved) if !proved.unreachable.is_empty() => {
+                format!(
+                    "but no execution reaches `{}`, so this proof says little",
+                    proved.unreachable.join("` or `")
+                )
+            }
+            Outcome::Proved(proved) if proved.method == Method::ReducedSearch => match self.crashes() {
+                Some(count) => format!("by an exhaustive search, and so only for `--crashes {count}`"),
+                None => "by an exhaustive search".to_owned(),
+            },
+            Outcome::Proved(_) | Outcome::Failed(_) => return None,
+            Outcome::Suspected(what) => {
+                format!("{what} in a state that may be impossible: no execution to it was found in time")
+            }
+            Outcome::Unsupported(feature) => format!("proofs do not cover {feature}"),
+            Outcome::Stopped(_) => match self.code() {
+                ExitCode::Canceled => "canceled".to_owned(),
+                ExitCode::MemorySpent => "the memory limit was reached".to_owned(),
+                _ => "its time ran out".to_owned(),
+            },
+        })
+    }
+
+    pub(crate) fn lines(&self, width: usize) -> Vec<String> {
+        let title = format!("{} ({})", self.system.title, seconds(self.elapsed));
+        let mut lines = hanging(self.verdict(), &title, INDENT, width);
+        lines.extend(self.remark().iter().flat_map(|remark| hanging("", remark, INDENT, width)));
+        lines
+    }
+
+    fn json(&self, request: &Request) -> Value {
+        let mut json = json!({
+            "system": self.system.title,
+            "command": request.command("prove", &self.system.arguments),
+            "verdict": self.verdict(),
+            "seconds": self.elapsed.as_secs_f64(),
+        });
+        if let Some(remark) = self.remark() {
+            json["remark"] = remark.into();
+        }
+        if let Outcome::Proved(proved) = &self.outcome {
+            json["method"] = json!(proved.method);
+            json["properties"] = json!(proved.properties);
+            json["unreachable_goals"] = json!(proved.unreachable);
+        }
+        json
+    }
+}
+
+/// Wraps a text beside a label.
+fn hanging(mut label: &str, text: &str, indent: usize, width: usize) -> Vec<String> {
+    let lines = wrapped(&one_line(text), width.saturating_sub(indent).max(indent));
+    lines.iter().map(|line| format!("{:indent$}{line}", std::mem::take(&mut label))).collect()
+}
+
+/// Prints all that follows the rows, and returns the exit code.
+pub(crate) fn conclude(request: &Request, rows: &[Row<'_>], console: &mut Console<'_>) -> ExitCode {
+    let last = rows.last().filter(|row| row.has_finding() || row.code() == ExitCode::Canceled);
+    let decisive = last.or(rows.iter().find(|row| row.code() != ExitCode::Success));
+
+    let written = if request.json {
+        json(request, rows, decisive).and_then(|json| console.print(&[json.to_string()]))
+    } else if let Some(Outcome::Failed(answer)) = decisive.map(|row| &row.outcome) {
+        print_failure(answer, console)
+    } else {
+        console.print(&summary(request, rows, decisive, console.width))
+    };
+    console.written(written, decisive.map_or(ExitCode::Success, Row::code))
+}
+
+fn print_failure(answer: &explainer::Answer<shell::Answer>, console: &mut Console<'_>) -> io::Result<()> {
+    console.print(&[""])?;
+    for found in &answer.found {
+        lab::print_found(found.clone(), lab::may_build_lines(), console)?;
+    }
+    console.out.write_all(answer.rest.out.as_bytes())
+}
+
+fn left_out(rows: &[Row<'_>]) -> Vec<&'static str> {
+    let has_crashes = rows.iter().all(|row| row.crashes().is_some());
+    let mut left_out = vec!["anything beyond these systems and bounds"];
+    left_out.extend((!has_crashes).then_some("crashes, unless a row names them"));
+    left_out.extend(["linearizability", "liveness", "pauses between commands"]);
+    left_out
+}
+
+fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, width: usize) -> Vec<String> {
+    let mut properties = BTreeSet::new();
+    for row in rows {
+        if let Outcome::Proved(proved) = &row.outcome {
+            properties.extend(&proved.properties);
+        }
+    }
+
+    let mut sentences = Vec::new();
+    if !properties.is_empty() {
+        sentences.push(format!(
+            "checked: {}, in every execution of each proved system, of any length, however messages are lost, duplicated, delayed or reordered",
+            counted(properties.len() as u64, "invariant")
+        ));
+        sentences.push(format!("not checked: {}", left_out(rows).join("; ")));
+    }
+    if rows.iter().any(|row| row.verdict() == "unknown") {
+        sentences.push("unknown: neither a proof nor a bug was found".to_owned());
+    }
+
+    let mut lines = vec![String::new()];
+    for sentence in sentences {
+        let mut paragraph = hanging("", &sentence, 2, width);
+        paragraph[0] = paragraph[0].trim_start().to_owned();
+        lines.extend(paragraph);
+    }
+    lines.extend(decisive.and_then(|row| next_step(request, row)).into_iter().flatten());
+    lines
+}
+
+/// Returns a purpose and a command.
+fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
+    let command = |verb| request.command(verb, &row.system.arguments);
+    let (purpose, command) = match (&row.outcome, row.code()) {
+        (_, ExitCode::Canceled) => return None,
+        (_, ExitCode::GoalNotFound) => {
+            ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
+        }
+        (Outcome::Stopped(_), ExitCode::BudgetSpent) if request.systems.len() > 1 => {
+            ("to give the first unknown system more time", command("prove"))
+        }
+        (Outcome::Stopped(_), _) => {
+            ("raise the limit, or to see which fields multiply the states", command("doctor"))
+        }
+        _ => ("to look for a bug in that system", command("search") + " --strategy guided"),
+    };
+    Some([format!("next: {purpose}, run"), format!("  {command}")])
+}
+
+fn json(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>) -> io::Result<Value> {
+    let code = decisive.map_or(ExitCode::Success, Row::code);
+    let mut json = json!({
+        "lab": request.lab,
+        "command": request.command("prove", &request.given),
+        "verdict": if code == ExitCode::GoalNotFound { "goal-not-found" } else { decisive.map_or("proved", Row::verdict) },
+        "exit_code": code.number(),
+        "seconds": rows.iter().map(|row| row.elapsed).sum::<Duration>().as_secs_f64(),
+        "systems": Vec::from_iter(rows.iter().map(|row| row.json(request))),
+        "left_out": left_out(rows),
+    });
+
+    if let Some(Outcome::Failed(answer)) = decisive.map(|row| &row.outcome) {
+        let of_search: Value = serde_json::from_str(&answer.rest.out)?;
+        for field in ["verdict", "violation", "events", "trace"] {
+            if let Some(value) = of_search.get(field) {
+                json[field] = value.clone();
+            }
+        }
+    }
+    Ok(json)
+}

@@ -1,0 +1,154 @@
+//! Works through the systems: a proof by a superset for each, and a reduced search if that leaves a suspicion.
+
+use std::process::Command;
+use std::time::{Duration, Instant};
+use std::{env, io};
+
+use lab::LiveLine;
+use shell::{Console, ExitCode};
+use supervisor::{CancelToken, Cause, Progress, Supervisor};
+use trace::numbers::{bytes, counted};
+use trace::text;
+
+use crate::attempt::{Method, Outcome, Task};
+use crate::options::{Request, words};
+use crate::provable::System;
+use crate::report::{self, Row};
+
+/// The time beyond its limit in which an attempt may still report a failure. Finding a handler that hangs takes most of it.
+const GRACE: Duration = Duration::from_secs(60);
+/// The supervisor ends a proof that shows no progress for eight times as long.
+const HANDLER_TIME: Duration = Duration::from_secs(3);
+
+pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
+    let series = Series { request, begun: Instant::now(), cancel: CancelToken::default() };
+    lab::listen_for_interrupts(&series.cancel);
+
+    let mut rows: Vec<Row<'_>> = Vec::new();
+    for (number, system) in (1..).zip(&request.systems) {
+        let begun = Instant::now();
+        let outcome = match series.decide(system, number == request.systems.len(), console) {
+            Ok(outcome) => outcome,
+            Err(error) => {
+                console.error(format_args!("cannot run the proof in a process of its own: {error}"));
+                return ExitCode::Internal;
+            }
+        };
+
+        let row = Row { system, outcome, elapsed: begun.elapsed() };
+        if let Some(code) = row.print_error(console) {
+            return code;
+        }
+        if !request.json {
+            // The conclusion notices if nobody reads.
+            let _reader_is_gone = console.print(&row.lines(console.width));
+        }
+
+        // A larger system would only repeat a failure, or a goal that is out of reach.
+        let is_last = row.has_finding();
+        rows.push(row);
+        if is_last {
+            break;
+        }
+    }
+    report::conclude(request, &rows, console)
+}
+
+struct Series<'a> {
+    request: &'a Request,
+    begun: Instant,
+    cancel: CancelToken,
+}
+
+impl Series<'_> {
+    fn time_left(&self) -> Duration {
+        self.request.max_time.saturating_sub(self.begun.elapsed())
+    }
+
+    fn decide(&self, system: &System, is_last: bool, console: &Console<'_>) -> io::Result<Outcome> {
+        // A system that is too large must leave time for the others.
+        let share = || if is_last { self.time_left() } else { self.time_left() / 2 };
+
+        let outcome = self.attempt(system, Method::Superset, share(), console)?;
+        if !matches!(outcome, Outcome::Suspected(_)) {
+            return Ok(outcome);
+        }
+
+        Ok(match self.attempt(system, Method::ReducedSearch, share(), console)? {
+            decided @ (Outcome::Proved(_) | Outcome::Failed(_)) => decided,
+            canceled if self.cancel.is_canceled() => canceled,
+            _ => outcome,
+        })
+    }
+
+    fn attempt(
+        &self,
+        system: &System,
+        method: Method,
+        time: Duration,
+        console: &Console<'_>,
+    ) -> io::Result<Outcome> {
+        let stopped = |code: ExitCode| Ok(Outcome::Stopped(code.number()));
+        if self.cancel.is_canceled() {
+            return stopped(ExitCode::Canceled);
+        }
+
+        let mut command = Command::new(env::current_exe()?);
+        command.args(words(&system.arguments)).args(&self.request.passed_on);
+        command.args([
+            "--strategy",
+            "bfs",
+            "--reduce",
+            "--max-time",
+            &format!("{}ms", time.as_millis().max(1)),
+        ]);
+        if console.width != text::UNCUT {
+            command.env("COLUMNS", console.width.to_string());
+        }
+
+        let task = Task { method, command: self.request.command("prove", &system.arguments) };
+        let line = console.progress.then(LiveLine::start);
+        let mut supervisor = Supervisor {
+            request: serde_json::to_string(&task)?,
+            time: Some(time.saturating_add(GRACE)),
+            cancel: self.cancel.clone(),
+            progress: line
+                .as_ref()
+                .map(|line| line.callback_with(progress_text(system, method, console.width))),
+            ..Supervisor::default()
+        };
+        if method == Method::Superset {
+            supervisor.max_runs = 1;
+            supervisor.handler_time = HANDLER_TIME;
+        }
+
+        let supervised = supervisor.run(&mut command)?;
+        let death = match supervised.result {
+            Err(death) => death,
+            Ok(bytes) => match (serde_json::from_slice(&bytes)?, supervised.unrepeated) {
+                // Code that dies in only one of two runs is not deterministic.
+                (Outcome::Proved(_), Some(death)) => death,
+                (outcome, _) => return Ok(outcome),
+            },
+        };
+        match death.cause {
+            _ if self.cancel.is_canceled() => stopped(ExitCode::Canceled),
+            Cause::TimeOver(_) => stopped(ExitCode::BudgetSpent),
+            cause => Ok(Outcome::Suspected(format!("the code {cause}"))),
+        }
+    }
+}
+
+fn progress_text(system: &System, method: Method, width: usize) -> impl Fn(&Progress) -> String + use<> {
+    let title = system.title.clone();
+    let (verb, unit) = match method {
+        Method::Superset => ("proving", "node state"),
+        Method::ReducedSearch => ("searching", "state"),
+    };
+
+    move |progress| {
+        let states = counted(progress.states, unit);
+        let numbers = format!(" ({states}, {}, {} s)", bytes(progress.bytes), progress.elapsed.as_secs());
+        text::fit(&format!("{verb:9} {title}"), width.saturating_sub(numbers.len() + 1)) + &numbers
+    }
+}
