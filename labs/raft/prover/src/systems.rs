@@ -13,9 +13,16 @@ const LISTS: [(&str, &[&str]); 4] = [
     ("2", &["max-term=2", "servers=4", "max-term=4", "servers=5"]),
     (
         "3",
-        &["max-term=1", "max-term=2", "servers=5 max-term=1", "clients=2 max-term=1", "max-term=3 max-log=2"],
+        &[
+            "max-term=1",
+            "servers=4 max-term=1",
+            "servers=5 max-term=1",
+            "clients=2 max-term=1",
+            "max-term=2",
+            "max-term=3 max-log=2",
+        ],
     ),
-    ("4", &["servers=1", "max-term=1", "max-term=2", "servers=5 max-term=1", "max-term=3 max-log=2"]),
+    ("4", &["servers=1", "clients=0", "max-term=1", "max-log=2", "max-term=3 max-log=2"]),
     (
         "8",
         &[
