@@ -78,7 +78,7 @@ struct Position {
 
 struct Walker<'t, 'a> {
     table: &'t mut Table<'a>,
-    /// The suspected states, and all states of the nodes that have none.
+    /// The states in which a walk may end.
     targets: FixedBitSet,
     /// The states from which a target can be reached.
     leading: FixedBitSet,
@@ -91,19 +91,15 @@ struct Walker<'t, 'a> {
 
 impl<'t, 'a> Walker<'t, 'a> {
     fn new(table: &'t mut Table<'a>, suspicion: &Suspicion, mut max_crashes: u16) -> Self {
-        let nodes = &table.nodes;
-        let is_suspected = |node| suspicion.states.iter().any(|states| nodes[states[0]].node == node);
-        let unsuspected = nodes.ids().filter(|state| !is_suspected(nodes[*state].node));
-        let targets =
-            FixedBitSet::from_iter(unsuspected.chain(suspicion.states.concat()).map(|it| it as usize));
-        let leading = ancestors(table, &targets);
-
         let mut last = suspicion.event.as_ref();
         if let Some(Event::Crash { during, .. }) = last {
             max_crashes = max_crashes.saturating_sub(1);
             last = during.as_ref().map(|during| &*during.event).or(last);
         }
         let last = last.map(|event| table.events.add(event.clone()));
+
+        let targets = targets(table, suspicion, last);
+        let leading = ancestors(table, &targets);
 
         Self {
             table,
@@ -218,6 +214,23 @@ impl<'t, 'a> Walker<'t, 'a> {
         }
         self.has_arrived(&position)
     }
+}
+
+/// Returns the suspected states, and all states of the other nodes. The sender of a last message must be able to have sent it.
+fn targets(table: &mut Table<'_>, suspicion: &Suspicion, last: Option<EventId>) -> FixedBitSet {
+    let mut targets = FixedBitSet::new();
+    for state in table.nodes.ids() {
+        let node = table.nodes[state].node;
+        let suspected = suspicion.states.iter().find(|states| table.nodes[states[0]].node == node);
+        let message = last.filter(|event| table.events.sender(*event) == Some(node));
+
+        if suspected.is_none_or(|states| states.binary_search(&state).is_ok())
+            && message.is_none_or(|message| table.sent_before([state]).contains(message as usize))
+        {
+            targets.grow_and_insert(state as usize);
+        }
+    }
+    targets
 }
 
 /// Returns the targets, and the states from which one of them can be reached.

@@ -7,6 +7,7 @@ use ahash::AHashMap;
 use framework::Address;
 use framework::testing::{Event, Local, Stimulus, guard};
 
+use crate::events::{Mail, NOTHING};
 use crate::intern::Interner;
 use crate::problem::{Problem, Protocol, Standing};
 
@@ -19,11 +20,14 @@ pub(crate) const CLIENTS: u32 = u32::MAX;
 /// The further bit of [`Reads`](crate::Reads) stands for the whole state.
 const FACETS_MAX: usize = 31;
 
-/// The history variables of a server. They never decrease, whatever it forgets.
+/// The history variables of a server. They survive whatever it forgets.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Marks {
+    /// The greatest round that it has shown.
     pub(crate) round: u32,
     pub(crate) decided: u64,
+    /// The last messages that it sent in this round from a handler which a crash then interrupted.
+    pub(crate) unsaved: Mail,
 }
 
 pub(crate) struct NodeState {
@@ -103,7 +107,7 @@ impl Nodes {
     /// Adds the first state of the next node. As in a search, it is never pruned. Returns `None` if the lab's code panics.
     pub(crate) fn add_initial(&mut self, local: &Local) -> Option<StateId> {
         let is_server = self.protocol.reads(local.node.as_ref()).is_some();
-        let marks = Marks { round: if is_server { 0 } else { CLIENTS }, decided: 0 };
+        let marks = Marks { round: if is_server { 0 } else { CLIENTS }, ..Marks::default() };
         let standing = guard::catch(|| self.standing(local)).ok()?;
         let bytes = guard::catch(|| local.encode()).ok()?.ok()?;
 
@@ -129,10 +133,9 @@ impl Nodes {
             true => guard::catch(|| self.round_after_choice(node, &local)).unwrap_or_default(),
             false => standing.round,
         };
-        let marks = Marks {
-            round: before.round.max(round.min(self.max_round + u32::from(standing.is_pruned))),
-            decided: before.decided.max(standing.decided),
-        };
+        let round = before.round.max(round.min(self.max_round + u32::from(standing.is_pruned)));
+        let unsaved = if round == before.round { before.unsaved } else { NOTHING };
+        let marks = Marks { round, decided: before.decided.max(standing.decided), unsaved };
 
         let id = match self.known.get(&(node, marks, Arc::clone(&bytes))) {
             Some(known) => *known,

@@ -96,7 +96,7 @@ pub enum Stop {
 pub struct Suspicion {
     /// What goes wrong, as a clause.
     pub problem: String,
-    /// For some nodes, the states in which it shows.
+    /// For some nodes, the states in which it shows, sorted.
     pub(crate) states: Vec<Vec<u32>>,
     /// The event that has to happen then, if any.
     pub(crate) event: Option<Event>,

@@ -255,7 +255,7 @@ impl<'a> Table<'a> {
         from: StateId,
         event: EventId,
         effect: Effect,
-        marks: Marks,
+        mut marks: Marks,
     ) -> Result<Option<Branch>, Stop> {
         let (local, sent) = match effect {
             Effect::None => return Ok(None),
@@ -267,6 +267,13 @@ impl<'a> Table<'a> {
         };
 
         let node = self.nodes[from].node;
+        let sender = self.nodes.addresses[node];
+        let sent =
+            self.events.post(sent.into_iter().map(|(to, message)| Envelope { from: sender, to, message }));
+        if sent != NOTHING && matches!(self.events.get(event), Event::Crash { .. }) {
+            marks.unsaved = sent;
+        }
+
         let to = local.map_or(Some(from), |(local, bytes)| self.nodes.add(node, marks, local, bytes));
         let to = to.ok_or_else(|| self.suspect(UNREADABLE.to_owned(), from, event))?;
         if to as usize == self.effects.len()
@@ -276,9 +283,7 @@ impl<'a> Table<'a> {
         }
         self.deferring[from as usize] |= self.check_step(from, event, to)?;
 
-        let sender = self.nodes.addresses[node];
-        let envelopes = sent.into_iter().map(|(to, message)| Envelope { from: sender, to, message });
-        let sent = if self.nodes[to].is_pruned { NOTHING } else { self.events.post(envelopes) };
+        let sent = if self.nodes[to].is_pruned { NOTHING } else { sent };
         self.history.add(self.nodes[from].class, self.nodes[to].class, self.events.messages(sent));
         Ok(Some(Branch { to, sent, crash: None }))
     }
