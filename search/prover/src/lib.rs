@@ -13,6 +13,7 @@
 //! | `saturation.rs`, `moves.rs` | the fixpoint of one case, and the steps that it may take |
 //! | `properties.rs`, `partition.rs`, `tuple.rs` | the properties of several nodes |
 //! | `confirm.rs` | the search for a real execution |
+//! | `growth.rs` | the likely reason why a proof did not end |
 //! | `audit.rs` | the comparison with the engine, for tests |
 //! | `table.rs`, `nodes.rs`, `events.rs`, `history.rs` | what is known about single nodes |
 //! | `diagram.rs`, `intern.rs` | data structures |
@@ -22,6 +23,7 @@ mod audit;
 mod confirm;
 mod diagram;
 mod events;
+mod growth;
 mod history;
 mod intern;
 mod moves;

@@ -1,4 +1,4 @@
-//! What a lab tells the prover, and what the prover answers.
+//! The input that a lab gives to the prover, and its answers.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -30,7 +30,7 @@ pub trait Protocol: Send + Sync {
     fn reads<'a>(&self, node: &'a dyn AnyNode) -> Option<&'a Reads>;
 }
 
-/// What the prover knows about a server's state.
+/// The facts that the prover needs about a server's state.
 #[derive(Clone, Debug, Default)]
 pub struct Standing {
     /// Its round.
@@ -41,7 +41,7 @@ pub struct Standing {
     pub view: Vec<Vec<u8>>,
     /// If it leads its round, what distinguishes its reign from others, such as its log. This is a hint: no value makes a proof wrong.
     pub reign: Option<Vec<u8>>,
-    /// How much it knows to be decided. The prover remembers the maximum across crashes. This is a hint too.
+    /// The number of decisions that it knows of, such as its commit index. The prover remembers the maximum across crashes. This is a hint too.
     pub decided: u64,
 }
 
@@ -80,13 +80,15 @@ impl Reads {
     }
 }
 
-/// The reason why there is no proof.
+/// The reason why a proof has ended early.
 #[derive(Clone, Debug)]
 pub enum Stop {
     /// Something fails in the superset, but perhaps in no execution.
     Suspected(Box<Suspicion>),
     /// The argument does not cover this feature of the system.
     Unsupported(String),
+    /// The property of this name looks at messages, or at more of a server than its view.
+    ReadsTooMuch(String),
     /// The caller has ended it.
     Interrupted,
 }
@@ -94,7 +96,7 @@ pub enum Stop {
 /// A failure in the superset.
 #[derive(Clone, Debug)]
 pub struct Suspicion {
-    /// What goes wrong, as a clause.
+    /// The failure, as a clause.
     pub problem: String,
     /// For some nodes, the states in which it shows, sorted.
     pub(crate) states: Vec<Vec<u32>>,

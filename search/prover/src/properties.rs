@@ -10,7 +10,7 @@ use crate::nodes::StateId;
 use crate::partition::Partition;
 use crate::problem::{Stop, Suspicion};
 use crate::table::{Table, ViewStep};
-use crate::tuple::{evaluate, evaluate_step, fails, reads_too_much};
+use crate::tuple::{evaluate, evaluate_step, fails};
 
 /// Checks the invariants. The table has checked those of single nodes.
 pub(crate) fn check_invariants(table: &mut Table<'_>, views: &Tuples) -> Result<(), Stop> {
@@ -114,7 +114,7 @@ fn refining(
             return Ok(());
         }
         if !partition.refine(&table.nodes) {
-            return Err(reads_too_much(name));
+            return Err(Stop::ReadsTooMuch(name.to_owned()));
         }
     }
 }
@@ -208,13 +208,33 @@ impl Pass<'_, '_> {
         if let Some(sender) = step.and_then(|step| self.unable_sender(step)) {
             return Ok(result.nodes | 1 << sender);
         }
-        let states = self.tuple.iter().enumerate().filter(|(node, _)| result.nodes >> node & 1 == 1);
-        let suspicion = Suspicion {
+        Err(self.suspicion(result.nodes, step).into())
+    }
+
+    /// Returns the suspicion that the current tuple is real, as far as it was read.
+    fn suspicion(&self, read: u64, step: Option<ViewStep>) -> Suspicion {
+        let table = &*self.table;
+        let mut states = Vec::new();
+        for (node, &group) in self.tuple.iter().enumerate() {
+            let mut members = self.partition.states(&table.nodes, group);
+
+            // Few states of the group may take the step.
+            if let Some(step) = step.filter(|step| step.from == group) {
+                let ends = self.partition.states(&table.nodes, step.to);
+                let takes = |state: &StateId| {
+                    table.branches(*state, step.event).iter().any(|it| ends.binary_search(&it.to).is_ok())
+                };
+                if members.iter().any(takes) {
+                    members.retain(takes);
+                }
+            }
+            states.extend((read >> node & 1 == 1).then_some(members));
+        }
+        Suspicion {
             problem: fails(self.name),
-            states: states.map(|(_, view)| self.partition.states(&self.table.nodes, *view)).collect(),
-            event: step.map(|step| self.table.event_of(step.event, None)),
-        };
-        Err(suspicion.into())
+            states,
+            event: step.map(|step| table.event_of(step.event, None)),
+        }
     }
 
     /// Returns the sender of a step's message, if it cannot have sent it in the current tuple.

@@ -2,7 +2,7 @@
 //!
 //! Steps of different nodes commute, so an execution can be sorted by the rounds in which its steps end, provided that no message has an
 //! effect in a round before its sender's. A message that has one counts as sent from the start, and the proof begins again. Sorting keeps
-//! the superset small: a server of term 2 may have voted for anyone in term 1, but by then nobody counts those votes.
+//! the superset small: a server of term 2 may have voted for anyone in term 1, but by then no server counts those votes.
 
 use fixedbitset::FixedBitSet;
 use framework::testing::Predicate;
@@ -15,7 +15,7 @@ use crate::nodes::CLIENTS;
 use crate::problem::{Problem, Stop, Suspicion};
 use crate::saturation::{Case, Saturation};
 use crate::table::Table;
-use crate::{audit, confirm, properties};
+use crate::{audit, confirm, growth, properties};
 
 /// A superset of the reachable states in which all invariants hold.
 pub struct Proof {
@@ -39,7 +39,7 @@ impl<'a> Prover<'a> {
     ///
     /// # Errors
     ///
-    /// With the reason why there is no proof.
+    /// With the reason why it has ended early.
     pub fn prove(&mut self) -> Result<Proof, Stop> {
         self.table.start()?;
 
@@ -62,6 +62,11 @@ impl<'a> Prover<'a> {
     /// Returns the invariant that a state is in the superset of this prover's proof. No search within the same bounds may violate it.
     pub fn audit(&self, proof: Proof) -> Predicate {
         audit::is_covered(&self.table.nodes, proof.views)
+    }
+
+    /// Returns the path of a field that has taken suspiciously many values so far.
+    pub fn growing_field(&self) -> Option<String> {
+        growth::most_varied(&self.table.nodes)
     }
 
     /// Looks for an execution that confirms a suspicion. It is replayed from `start` and judged by `settings` alone, and then minimized.

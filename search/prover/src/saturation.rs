@@ -34,7 +34,7 @@ pub(crate) struct Case {
 struct Slot {
     /// The messages that it may have sent.
     sent: Mail,
-    /// The messages that the top node may have sent to it. A leader that steps down forgets whom it has told what; this does not.
+    /// The messages that the top node may have sent to it. A leader that steps down forgets what it sent to each follower.
     inbox: Inputs,
     /// The states to which it moves. They inherit both sets.
     successors: Vec<StateId>,

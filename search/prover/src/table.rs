@@ -14,7 +14,7 @@ use crate::history::History;
 use crate::intern::Interner;
 use crate::nodes::{Marks, Nodes, StateId};
 use crate::problem::{NODES_MAX, Problem, Stop, Suspicion};
-use crate::tuple::{evaluate, evaluate_step, fails, reads_too_much, take_reads};
+use crate::tuple::{evaluate, evaluate_step, fails, take_reads};
 
 /// The units of work between two calls of the caller's callback: some milliseconds.
 const TICK: usize = 4096;
@@ -125,7 +125,7 @@ impl<'a> Table<'a> {
         self.may_crash(node) && !matches!(guard::catch(init), Ok(Ok(applied)) if applied.crash_points == 0)
     }
 
-    /// Counts work, and now and then asks the caller whether to go on.
+    /// Counts work, and now and then asks the caller whether to continue.
     #[inline]
     pub(crate) fn tick(&mut self, work: usize) -> Result<(), Stop> {
         self.work += work;
@@ -344,7 +344,7 @@ impl<'a> Table<'a> {
             } else if !result.holds {
                 return Err(self.suspect(fails(invariant.name()), from, event));
             } else if result.facets[node] & !in_views != 0 {
-                return Err(reads_too_much(invariant.name()));
+                return Err(Stop::ReadsTooMuch(invariant.name().to_owned()));
             }
         }
 

@@ -67,11 +67,6 @@ pub(crate) fn fails(name: &str) -> String {
     format!("`{name}` fails")
 }
 
-/// Returns the refusal of a property that cannot be checked on views.
-pub(crate) fn reads_too_much(name: &str) -> Stop {
-    Stop::Unsupported(format!("`{name}`, which looks at a server's whole state"))
-}
-
 struct Tuple<'a> {
     nodes: &'a Nodes,
     states: &'a [StateId],
@@ -83,7 +78,7 @@ impl Tuple<'_> {
     fn add_reads(&self, view: &View<'_>, name: &str, evaluation: &mut Evaluation) -> Result<(), Stop> {
         let read = view.read_set();
         if read.network() {
-            return Err(Stop::Unsupported(format!("`{name}`, which looks at messages")));
+            return Err(Stop::ReadsTooMuch(name.to_owned()));
         }
 
         evaluation.nodes |= read.nodes();

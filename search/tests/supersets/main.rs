@@ -176,7 +176,7 @@ fn a_property_that_an_execution_violates_is_never_proved() {
 #[test]
 fn what_the_argument_does_not_cover_is_refused() {
     let refusal = |problem: &Problem| match stop(problem) {
-        Some(Stop::Unsupported(feature)) => feature,
+        Some(Stop::Unsupported(feature) | Stop::ReadsTooMuch(feature)) => feature,
         other => panic!("{other:?}"),
     };
 
@@ -189,13 +189,13 @@ fn what_the_argument_does_not_cover_is_refused() {
     for check in checks {
         let mut of_states = Rules::new(0).problem();
         of_states.scenario.invariants.push(Predicate::holds("nosy", check));
-        assert!(refusal(&of_states).starts_with("`nosy`, which looks at"));
+        assert_eq!(refusal(&of_states), "nosy");
 
         let mut of_steps = Rules::new(0).problem();
         of_steps.scenario.step_invariants.push(StepPredicate::new("nosy", move |step| {
             (step.event.node() != Address::server(1) || check(step.after)).into()
         }));
-        assert!(refusal(&of_steps).starts_with("`nosy`, which looks at"));
+        assert_eq!(refusal(&of_steps), "nosy");
     }
 
     let mut ordered = Rules::new(0).problem();

@@ -43,6 +43,6 @@ pub use supervise::{listen_for_interrupts, may_build_lines};
 pub const TRACE_HELP: &str =
     "A saved trace of up to 32 MiB, or its name, such as `t19`; by default the newest";
 
-/// What `cargo lab prove` does.
+/// The summary of `cargo lab prove` in the help.
 #[doc(hidden)]
 pub const PROVE_ABOUT: &str = "Prove a finished solution safe in small systems; gives no points";

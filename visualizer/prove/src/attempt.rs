@@ -41,10 +41,19 @@ pub(crate) enum Outcome {
     Suspected(String),
     /// Proofs do not cover this feature.
     Unsupported(String),
-    /// A limit was reached, with this exit code.
-    Stopped(u8),
+    /// A limit was reached. A field with many values may be the reason.
+    Stopped {
+        code: u8,
+        growing: Option<String>,
+    },
     /// A failure or an error, as `search` reports it.
     Failed(explainer::Answer<shell::Answer>),
+}
+
+impl Outcome {
+    pub(crate) fn stopped(code: ExitCode) -> Self {
+        Self::Stopped { code: code.number(), growing: None }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -68,6 +77,9 @@ pub(crate) fn answer(provable: &dyn Provable, args: &[OsString], child: Child) -
 
     let outcome = PreparedSearch::new(provable.lab(), args, &process, &mut console).and_then(|mut search| {
         search.job.command = task.command;
+        let goals = provable.goals(&search.job);
+        search.job.query.reachable.extend(goals);
+
         let mut attempt = Attempt { provable, search: &search, console: &mut console, found: &mut found };
         match task.method {
             Method::Superset => attempt.by_superset(),
@@ -107,35 +119,37 @@ impl Attempt<'_, '_> {
         let suspicion = match prover.prove() {
             Ok(proof) => return Ok(self.proved(Method::Superset, proof.unreachable)),
             Err(Stop::Suspected(suspicion)) => suspicion,
-            Err(Stop::Unsupported(feature)) => return Ok(Outcome::Unsupported(names.show(&feature))),
+            Err(Stop::ReadsTooMuch(name)) => {
+                let property = format!("the property `{name}`; `--steps false` leaves it out");
+                return Ok(Outcome::Unsupported(names.show(&property)));
+            }
+            Err(Stop::Unsupported(feature)) => return Ok(Outcome::Unsupported(feature)),
             Err(Stop::Interrupted) => {
-                return Ok(Outcome::Stopped(limits.reached.unwrap_or(ExitCode::Internal).number()));
+                let growing = prover.growing_field();
+                let code = limits.reached.unwrap_or(ExitCode::Internal).number();
+                return Ok(Outcome::Stopped { code, growing });
             }
         };
 
         let start = State::supervised(&job.setup.scenario.system, settings.supervision);
         if let Some(results) = start.ok().and_then(|start| prover.confirm(&suspicion, &start, settings)) {
-            return Err(self.run(&Confirmed(results)));
+            return Err(self.run(&Confirmed(results)).0);
         }
         Ok(Outcome::Suspected(names.show(&suspicion.problem)))
     }
 
     fn by_search(&mut self) -> Result<Outcome, ExitCode> {
-        let scenario = &self.search.job.setup.scenario;
-        match self.run(&scenario.system) {
+        let (code, missed) = self.run(&self.search.job.setup.scenario.system);
+        match code {
             ExitCode::Success => Ok(self.proved(Method::ReducedSearch, Vec::new())),
-            ExitCode::GoalNotFound => {
-                let goals = scenario.goals.iter().map(|goal| goal.name().to_owned());
-                Ok(self.proved(Method::ReducedSearch, goals.collect()))
-            }
-            code @ (ExitCode::BudgetSpent | ExitCode::MemorySpent | ExitCode::Canceled) => {
-                Ok(Outcome::Stopped(code.number()))
-            }
+            ExitCode::GoalNotFound if !missed.is_empty() => Ok(self.proved(Method::ReducedSearch, missed)),
+            ExitCode::GoalNotFound | ExitCode::BudgetSpent => Ok(Outcome::stopped(ExitCode::BudgetSpent)),
+            ExitCode::MemorySpent | ExitCode::Canceled => Ok(Outcome::stopped(code)),
             failure => Err(failure),
         }
     }
 
-    fn run(&mut self, start: &dyn Start) -> ExitCode {
+    fn run(&mut self, start: &dyn Start) -> (ExitCode, Vec<String>) {
         self.search.run(self.provable.lab(), start, self.console, self.found)
     }
 

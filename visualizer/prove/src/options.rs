@@ -75,13 +75,14 @@ fn definition(provable: &dyn Provable) -> Command {
     for (name, help) in [
         ("max-time", time.as_str()),
         ("max-memory", "Memory limit, such as `4G`"),
-        ("crashes", "Allow crashes: any number in a proof, N in a trace"),
+        ("crashes", "Let servers crash any number of times; give 2"),
         ("links", "Only `duplicating`, the default, has proofs"),
     ] {
         command =
             command.mut_arg(name, |arg| arg.help(help.to_owned()).long_help(None).hide_default_value(true));
     }
-    provable.describe(command)
+    let crashes = "Let servers crash. A proof covers any number of crashes, and a counterexample has at most N; 2 is usually enough";
+    provable.describe(command.mut_arg("crashes", |arg| arg.long_help(crashes)))
 }
 
 /// Parses the arguments. An error may also be a request for help.

@@ -1,9 +1,9 @@
-//! What a lab supplies to have proofs.
+//! The interface of a lab that has proofs.
 
 use std::collections::BTreeMap;
 
 use child::job::Job;
-use framework::testing::Lab;
+use framework::testing::{Lab, Predicate};
 use prover::Problem;
 
 /// Options of `search` that describe a system: their names without dashes, and their values.
@@ -16,6 +16,14 @@ pub struct System {
     pub title: String,
     /// Its options, with all defaults that differ from those of `search`.
     pub arguments: Arguments,
+    /// The properties and behaviors that its proof leaves out.
+    pub left_out: Vec<&'static str>,
+}
+
+impl System {
+    pub(crate) fn has_crashes(&self) -> bool {
+        self.arguments.get("crashes").is_some_and(|count| count.parse() != Ok(0))
+    }
 }
 
 /// A lab that has proofs.
@@ -32,6 +40,9 @@ pub trait Provable {
     ///
     /// With what to give instead.
     fn systems(&self, given: &Arguments) -> Result<Vec<System>, String>;
+
+    /// Returns the goals that a proof has besides those of the lab's search.
+    fn goals(&self, job: &Job) -> Vec<Predicate>;
 
     /// Returns the problem that has the same executions and properties as a search.
     ///

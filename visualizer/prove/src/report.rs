@@ -28,7 +28,7 @@ impl Row<'_> {
         match self.outcome {
             Outcome::Proved(_) => "proved",
             Outcome::Failed(_) => "violated",
-            Outcome::Suspected(_) | Outcome::Unsupported(_) | Outcome::Stopped(_) => "unknown",
+            Outcome::Suspected(_) | Outcome::Unsupported(_) | Outcome::Stopped { .. } => "unknown",
         }
     }
 
@@ -38,7 +38,7 @@ impl Row<'_> {
             Outcome::Proved(proved) if proved.unreachable.is_empty() => ExitCode::Success,
             Outcome::Proved(_) => ExitCode::GoalNotFound,
             Outcome::Suspected(_) | Outcome::Unsupported(_) => ExitCode::BudgetSpent,
-            Outcome::Stopped(code) => of_number(*code),
+            Outcome::Stopped { code, .. } => of_number(*code),
             Outcome::Failed(answer) => of_number(answer.rest.code),
         }
     }
@@ -54,10 +54,6 @@ impl Row<'_> {
         (answer.found.is_empty() && answer.rest.out.is_empty()).then(|| self.code())
     }
 
-    fn crashes(&self) -> Option<&String> {
-        self.system.arguments.get("crashes").filter(|count| count.parse() != Ok(0))
-    }
-
     /// Returns what the verdict alone does not say.
     fn remark(&self) -> Option<String> {
         Some(match &self.outcome {
@@ -67,26 +63,39 @@ impl Row<'_> {
                     proved.unreachable.join("` or `")
                 )
             }
-            Outcome::Proved(proved) if proved.method == Method::ReducedSearch => match self.crashes() {
-                Some(count) => format!("by an exhaustive search, and so only for `--crashes {count}`"),
-                None => "by an exhaustive search".to_owned(),
-            },
+            Outcome::Proved(proved) if proved.method == Method::ReducedSearch => {
+                "by an exhaustive search".to_owned()
+            }
             Outcome::Proved(_) | Outcome::Failed(_) => return None,
             Outcome::Suspected(what) => {
-                format!("{what} in a state that may be impossible: no execution to it was found in time")
+                format!(
+                    "{what} in a state to which no execution was found. That is a false alarm, or a bug that needs a longer search or a larger system"
+                )
             }
             Outcome::Unsupported(feature) => format!("proofs do not cover {feature}"),
-            Outcome::Stopped(_) => match self.code() {
-                ExitCode::Canceled => "canceled".to_owned(),
-                ExitCode::MemorySpent => "the memory limit was reached".to_owned(),
-                _ => "its time ran out".to_owned(),
-            },
+            Outcome::Stopped { growing, .. } => {
+                let limit = match self.code() {
+                    ExitCode::Canceled => "canceled",
+                    ExitCode::MemorySpent => "the memory limit was reached (`--max-memory`)",
+                    _ => "its time ran out (`--max-time`)",
+                };
+                match growing {
+                    Some(field) => format!(
+                        "{limit}. The field `{field}` takes many values; if it grows without a bound, no proof can end"
+                    ),
+                    None => limit.to_owned(),
+                }
+            }
         })
     }
 
     pub(crate) fn lines(&self, width: usize) -> Vec<String> {
-        let title = format!("{} ({})", self.system.title, seconds(self.elapsed));
-        let mut lines = hanging(self.verdict(), &title, INDENT, width);
+        let mut lines =
+            hanging(self.verdict(), &self.system.title, INDENT, width.saturating_sub(" (0.00 s)".len()));
+        if let Some(last) = lines.last_mut() {
+            last.push_str(&format!(" ({})", seconds(self.elapsed)));
+        }
+
         lines.extend(self.remark().iter().flat_map(|remark| hanging("", remark, INDENT, width)));
         lines
     }
@@ -140,31 +149,37 @@ fn print_failure(answer: &explainer::Answer<shell::Answer>, console: &mut Consol
 }
 
 fn left_out(rows: &[Row<'_>]) -> Vec<&'static str> {
-    let has_crashes = rows.iter().all(|row| row.crashes().is_some());
+    let has_crashes = rows.iter().all(|row| row.system.has_crashes());
     let mut left_out = vec!["anything beyond these systems and bounds"];
     left_out.extend((!has_crashes).then_some("crashes, unless a row names them"));
-    left_out.extend(["linearizability", "liveness", "pauses between commands"]);
+    left_out.extend(["linearizability", "liveness"]);
+    left_out
+        .extend(BTreeSet::<&str>::from_iter(rows.iter().flat_map(|row| row.system.left_out.iter().copied())));
     left_out
 }
 
 fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, width: usize) -> Vec<String> {
-    let mut properties = BTreeSet::new();
+    let mut counts = BTreeSet::new();
     for row in rows {
         if let Outcome::Proved(proved) = &row.outcome {
-            properties.extend(&proved.properties);
+            counts.insert(proved.properties.len() as u64);
         }
     }
 
     let mut sentences = Vec::new();
-    if !properties.is_empty() {
+    if let Some(most) = counts.pop_last() {
+        let least = counts.first().map(|least| format!("{least} to ")).unwrap_or_default();
         sentences.push(format!(
-            "checked: {}, in every execution of each proved system, of any length, however messages are lost, duplicated, delayed or reordered",
-            counted(properties.len() as u64, "invariant")
+            "checked: {least}{}, in every execution of each proved system, of any length, however messages are lost, duplicated, delayed or reordered",
+            counted(most, "invariant")
         ));
         sentences.push(format!("not checked: {}", left_out(rows).join("; ")));
     }
-    if rows.iter().any(|row| row.verdict() == "unknown") {
-        sentences.push("unknown: neither a proof nor a bug was found".to_owned());
+    if let unknown @ 1.. = rows.iter().filter(|row| row.verdict() == "unknown").count() {
+        sentences.push(format!(
+            "inconclusive: neither a proof nor a bug for {}",
+            counted(unknown as u64, "system")
+        ));
     }
 
     let mut lines = vec![String::new()];
@@ -185,13 +200,19 @@ fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
         (_, ExitCode::GoalNotFound) => {
             ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
         }
-        (Outcome::Stopped(_), ExitCode::BudgetSpent) if request.systems.len() > 1 => {
+        (Outcome::Stopped { growing: None, .. }, ExitCode::BudgetSpent) if request.systems.len() > 1 => {
             ("to give the first unknown system more time", command("prove"))
         }
-        (Outcome::Stopped(_), _) => {
-            ("raise the limit, or to see which fields multiply the states", command("doctor"))
+        _ => {
+            // Without the bounds, it also finds a bug that needs a larger system.
+            let mut unbounded =
+                if request.systems.len() > 1 { &request.given } else { &row.system.arguments }.clone();
+            unbounded.retain(|name, _| !name.starts_with("max-"));
+            (
+                "to look for bugs without a proof",
+                request.command("search", &unbounded) + " --strategy auto --max-time 1m",
+            )
         }
-        _ => ("to look for a bug in that system", command("search") + " --strategy guided"),
     };
     Some([format!("next: {purpose}, run"), format!("  {command}")])
 }

@@ -1,4 +1,4 @@
-//! Works through the systems: a proof by a superset for each, and a reduced search if that leaves a suspicion.
+//! Works through the systems: a proof by a superset for each, and a reduced search if that gives no answer.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -7,7 +7,7 @@ use std::{env, io};
 use lab::LiveLine;
 use shell::{Console, ExitCode};
 use supervisor::{CancelToken, Cause, Progress, Supervisor};
-use trace::numbers::{bytes, counted};
+use trace::numbers::bytes;
 use trace::text;
 
 use crate::attempt::{Method, Outcome, Task};
@@ -19,6 +19,8 @@ use crate::report::{self, Row};
 const GRACE: Duration = Duration::from_secs(60);
 /// The supervisor ends a proof that shows no progress for eight times as long.
 const HANDLER_TIME: Duration = Duration::from_secs(3);
+/// The least time for the search after a suspicion. A handler that hangs has used up the limit, and the search needs time to notice it too.
+const SEARCH_MIN: Duration = Duration::from_secs(10);
 
 pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
     let series = Series { request, begun: Instant::now(), cancel: CancelToken::default() };
@@ -40,7 +42,7 @@ pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
             return code;
         }
         if !request.json {
-            // The conclusion notices if nobody reads.
+            // The conclusion reports a closed output.
             let _reader_is_gone = console.print(&row.lines(console.width));
         }
 
@@ -69,13 +71,19 @@ impl Series<'_> {
         // A system that is too large must leave time for the others.
         let share = || if is_last { self.time_left() } else { self.time_left() / 2 };
 
-        let outcome = self.attempt(system, Method::Superset, share(), console)?;
-        if !matches!(outcome, Outcome::Suspected(_)) {
-            return Ok(outcome);
-        }
+        let time = share();
+        let outcome = self.attempt(system, Method::Superset, time / 10 * 9, console)?;
+        let time = match outcome {
+            Outcome::Suspected(_) => share().max(SEARCH_MIN),
+            // Endless states must not hide a shallow bug.
+            Outcome::Stopped { .. } => time / 10,
+            _ => return Ok(outcome),
+        };
 
-        Ok(match self.attempt(system, Method::ReducedSearch, share(), console)? {
-            decided @ (Outcome::Proved(_) | Outcome::Failed(_)) => decided,
+        Ok(match self.attempt(system, Method::ReducedSearch, time, console)? {
+            failed @ Outcome::Failed(_) => failed,
+            // A search has only so many crashes.
+            proved @ Outcome::Proved(_) if !system.has_crashes() => proved,
             canceled if self.cancel.is_canceled() => canceled,
             _ => outcome,
         })
@@ -88,9 +96,12 @@ impl Series<'_> {
         time: Duration,
         console: &Console<'_>,
     ) -> io::Result<Outcome> {
-        let stopped = |code: ExitCode| Ok(Outcome::Stopped(code.number()));
+        let stopped = |code| Ok(Outcome::stopped(code));
         if self.cancel.is_canceled() {
             return stopped(ExitCode::Canceled);
+        }
+        if time.is_zero() {
+            return stopped(ExitCode::BudgetSpent);
         }
 
         let mut command = Command::new(env::current_exe()?);
@@ -141,14 +152,12 @@ impl Series<'_> {
 
 fn progress_text(system: &System, method: Method, width: usize) -> impl Fn(&Progress) -> String + use<> {
     let title = system.title.clone();
-    let (verb, unit) = match method {
-        Method::Superset => ("proving", "node state"),
-        Method::ReducedSearch => ("searching", "state"),
-    };
+    let verb = if method == Method::Superset { "proving" } else { "searching" };
 
     move |progress| {
-        let states = counted(progress.states, unit);
-        let numbers = format!(" ({states}, {}, {} s)", bytes(progress.bytes), progress.elapsed.as_secs());
-        text::fit(&format!("{verb:9} {title}"), width.saturating_sub(numbers.len() + 1)) + &numbers
+        let numbers = format!(" ({} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
+        // A terminal echoes Ctrl-C, which must not begin another line.
+        let room = width.saturating_sub(numbers.len() + "^C ".len());
+        text::fit(&format!("{verb:9} {title}"), room) + &numbers
     }
 }

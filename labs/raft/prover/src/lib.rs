@@ -1,4 +1,4 @@
-//! What `cargo lab prove raft` knows about Raft. This is not a stable interface.
+//! Raft's side of `cargo lab prove`: its rounds, its view and its systems. This is not a stable interface.
 #![doc(hidden)]
 
 mod systems;
@@ -9,7 +9,7 @@ use std::marker::PhantomData;
 
 use child::job::Job;
 use clap::Command;
-use framework::testing::Lab;
+use framework::testing::{Lab, Predicate};
 use prove::{Arguments, Provable, System};
 use prover::Problem;
 use raft::Reconfigurable;
@@ -21,13 +21,14 @@ const EXAMPLES: &str = "Examples:
   cargo lab prove raft --part 3 --servers 5 --max-term 1  # only this one";
 
 /// The help of those options whose meaning or default differs from a search.
-const HELP: [(&str, &str); 8] = [
-    ("part", "The part: 2, 3, 4 or 8. By itself, a list of systems"),
+const HELP: [(&str, &str); 9] = [
+    ("part", "The part: 2, 3, 4 or 8. Alone, it proves several systems"),
     ("servers", "Number of servers at the start; 3 by default"),
     ("clients", "Number of clients; 1, or 0 in parts 2 and 8"),
-    ("workload", "The commands of each client; one `PUT` by default"),
-    ("spare", "Number of servers that join; as `--admin` needs"),
+    ("workload", "The commands of each client; by default `PUT:k:%a`, where `%a` is its name"),
+    ("spare", "Number of servers that join; inferred from `--admin`"),
     ("steps", "Also prove the step invariants; true by default"),
+    ("durable", "Prove that term, vote and log are persisted; true by default, except in parts 2 and 3"),
     ("max-term", "The last term; 2 by default"),
     ("max-log", "The greatest length of a log"),
 ];
@@ -59,6 +60,10 @@ impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
 
     fn systems(&self, given: &Arguments) -> Result<Vec<System>, String> {
         systems::systems(given)
+    }
+
+    fn goals(&self, job: &Job) -> Vec<Predicate> {
+        terms::changes::<D::Server>(&job.lab_options)
     }
 
     fn problem(&self, job: &Job) -> Result<Problem, String> {

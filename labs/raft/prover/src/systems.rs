@@ -51,8 +51,12 @@ pub(crate) fn systems(given: &Arguments) -> Result<Vec<System>, String> {
         Some(part) => part.trim_start_matches("part"),
         None if given.is_empty() => return Err(format!("name a part, as in `--part 3`: {PARTS}")),
         None if given.contains_key("admin") || number(given, "spare") > 0 => "8",
-        None if number(given, "crashes") > 0 => "4",
-        None => "3",
+        None => {
+            // As in a search, persistence is checked, and nothing crashes unasked.
+            let mut given = given.clone();
+            default(&mut given, "crashes", 0);
+            return Ok(vec![system("4", &given)?]);
+        }
     };
     let Some((_, rows)) = LISTS.iter().find(|(name, _)| *name == part) else {
         return Err(format!("`--part {part}` has no proofs; these parts have: {PARTS}"));
@@ -101,6 +105,7 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
     let admin = all.get("admin").cloned().unwrap_or_default();
     let texts = Vec::from_iter(admin.split([';', '|']).map(str::trim).filter(|text| !text.is_empty()));
     let commands = texts.iter().map(|text| AdminParser.command(text)).collect::<Result<Vec<_>, _>>()?;
+    require_learners(servers, &commands)?;
     if all.contains_key("admin") {
         let last = AdminParser::servers(&texts)?.iter().filter_map(|server| server.number()).max();
         default(&mut all, "spare", u64::from(last.unwrap_or_default()).saturating_sub(servers));
@@ -112,7 +117,35 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
         let entries = entries(&all, &commands);
         default(&mut all, "max-log", entries);
     }
-    Ok(System { title: title(&all, &commands), arguments: all })
+    Ok(System { title: title(&all, &commands), left_out: left_out(part, &all), arguments: all })
+}
+
+/// Refuses a change that every leader would refuse.
+fn require_learners(servers: u64, commands: &[AdminCommand]) -> Result<(), String> {
+    for command in commands {
+        let AdminCommand::ChangeMembership { voters, .. } = command else { continue };
+        let strangers = voters.iter().filter(|voter| !commands.contains(&AdminCommand::AddLearner(**voter)));
+        if let Some(new) =
+            strangers.filter_map(|voter| voter.number()).find(|number| u64::from(*number) > servers)
+        {
+            return Err(format!(
+                "only a learner can become a voter: in `--admin`, put `LEARN:{new};` before the change"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn left_out(part: &str, all: &Arguments) -> Vec<&'static str> {
+    let is = |name: &str, value: &str| all.get(name).is_some_and(|given| given == value);
+    let has_sequences = all.contains_key("admin") || all.get("workload").is_some_and(|it| it != WORKLOAD);
+    let rows = [
+        (part == "2", "logs, persistence and membership"),
+        (part == "3" && !is("durable", "true") || is("durable", "false"), "persistence"),
+        (is("steps", "false"), "the properties of `--steps`"),
+        (has_sequences, "pauses between commands"),
+    ];
+    rows.into_iter().filter(|(applies, _)| *applies).map(|(_, what)| what).collect()
 }
 
 /// Returns the length of a log with all commands, and with a no-op for each term.
@@ -147,11 +180,8 @@ fn title(all: &Arguments, commands: &[AdminCommand]) -> String {
     };
     if let clients @ 1.. = number(all, "clients") {
         let workload = all.get("workload").filter(|workload| *workload != WORKLOAD);
-        parts.push(format!(
-            "{} with {}",
-            counted(clients, "client"),
-            workload.map_or("a PUT", String::as_str)
-        ));
+        parts
+            .push(counted(clients, "client") + &workload.map(|it| format!(" with {it}")).unwrap_or_default());
     }
     if number(all, "crashes") > 0 {
         parts.push("crashes".to_owned());

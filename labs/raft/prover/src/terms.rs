@@ -1,12 +1,13 @@
 //! Describes a system of Raft to the prover: its rounds are the terms.
 
+use std::collections::BTreeSet;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
 use framework::testing::{AnyNode, CommandParser, LabOptions, Predicate, guard};
 use framework::{Address, Node};
 use prover::{Problem, Protocol, Reads, Standing};
-use raft::{AdminCommand, AdminParser, Configuration, Inspect, Raft, Reconfigurable, Role};
+use raft::{AdminCommand, AdminParser, Inspect, Raft, Reconfigurable, Role};
 
 use crate::systems::numbers;
 use crate::watched::{Facet, Watched, Watching};
@@ -46,22 +47,24 @@ pub fn problem<D: Reconfigurable + Default>(
 }
 
 /// Returns a goal for each change of the voters. An administrator is also done if its change was refused.
-fn changes<N: Node + Inspect>(options: &LabOptions) -> Vec<Predicate> {
-    let first = Configuration::of((1..=options.servers.unwrap_or(3)).map(Address::server));
-    let commands = options.own.get("admin").into_iter().flat_map(|admin| admin.split([';', '|']));
-
+pub(crate) fn changes<N: Node + Inspect>(options: &LabOptions) -> Vec<Predicate> {
+    let first = BTreeSet::from_iter((1..=options.servers.unwrap_or(3)).map(Address::server));
     let mut goals = Vec::new();
-    for command in commands.filter_map(|text| AdminParser.command(text.trim()).ok()) {
-        let AdminCommand::ChangeMembership { voters, .. } = command else { continue };
-        if voters == first.voters {
-            continue;
-        }
 
-        let name = format!("the voters become {}", numbers(&voters));
-        goals.push(Predicate::holds(name, move |view| {
-            let mut configurations = view.nodes::<N>().filter_map(|(_, server)| server.configuration());
-            configurations.any(|it| !it.is_joint() && it.voters == voters)
-        }));
+    for admin in options.own.get("admin").into_iter().flat_map(|admins| admins.split('|')) {
+        let mut earlier = vec![first.clone()];
+        for command in admin.split(';').filter_map(|text| AdminParser.command(text.trim()).ok()) {
+            let AdminCommand::ChangeMembership { voters, .. } = command else { continue };
+            let Some(previous) = earlier.last().filter(|previous| **previous != voters) else { continue };
+
+            // Only the joint configuration shows a return to earlier voters.
+            let outgoing = if earlier.contains(&voters) { previous.clone() } else { BTreeSet::new() };
+            earlier.push(voters.clone());
+            goals.push(Predicate::holds(format!("the voters become {}", numbers(&voters)), move |view| {
+                let mut configurations = view.nodes::<N>().filter_map(|(_, server)| server.configuration());
+                configurations.any(|it| it.voters == voters && it.outgoing == outgoing)
+            }));
+        }
     }
     goals
 }

@@ -14,6 +14,7 @@ use trace::titles::Names;
 use super::auto::Systems;
 use super::output::Output;
 use super::{Verb, set_up, without_system};
+use crate::ending::conclusion_code;
 use crate::options::{self, Request};
 
 /// The system and the query of a command line of `search`.
@@ -42,24 +43,25 @@ impl Prepared {
         Ok(Self { request, job })
     }
 
-    /// Runs the job from a start, and returns the exit code. It reports only a failure, and without the numbers of the search.
+    /// Runs the job from a start, and returns the exit code and the missed goals. It reports only a failure, without the numbers of the search.
     pub fn run(
         &self,
         lab: &dyn Lab,
         start: &dyn Start,
         console: &mut Console<'_>,
         found: &mut Vec<Found>,
-    ) -> ExitCode {
+    ) -> (ExitCode, Vec<String>) {
         let Self { request, job } = self;
         let mut answer = match job.run(start, &Systems { lab, request, job }, false) {
             Ok(answer) => answer,
             Err(error) => {
                 console.error(error);
-                return ExitCode::Internal;
+                return (ExitCode::Internal, Vec::new());
             }
         };
         if answer.report.failures().next().is_none() {
-            return crate::ending::conclusion_code(&answer.report);
+            let missed = answer.report.missed.iter().flat_map(|missed| &missed.goals);
+            return (conclusion_code(&answer.report), missed.map(|it| it.goal.clone()).collect());
         }
 
         let names = Names::of_lab(lab);
@@ -67,6 +69,6 @@ impl Prepared {
         let summary = job.summary(&answer, &answer.query, Syntax::Flags, names).without_scope();
 
         let _noted = job.query.settings.supervision.note_text(Activity::Report, "the report");
-        Output { request, job, answer: &answer, summary: &summary }.write(console, found)
+        (Output { request, job, answer: &answer, summary: &summary }.write(console, found), Vec::new())
     }
 }

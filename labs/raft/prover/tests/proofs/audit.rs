@@ -81,7 +81,7 @@ fn is_not_falsely_proved<D: Reconfigurable + Default + Copy>(design: D) {
             query.settings.step_invariants.clear();
             result = audit(&problem, query, &start, STATES_OF_BUG);
         }
-        assert!(!matches!(result, Err(Stop::Unsupported(_))), "{case:?}: {result:?}");
+        assert!(!matches!(result, Err(Stop::Unsupported(_) | Stop::ReadsTooMuch(_))), "{case:?}: {result:?}");
     }
 }
 

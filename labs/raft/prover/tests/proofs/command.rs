@@ -91,6 +91,7 @@ fn violations() {
     for (design, options, property) in [
         ("naive+VotesAgain", "--part 2", "one vote a term"),
         ("quiet+CountsOldTerms", "--part 3", "only entries of its own term are committed by a leader"),
+        ("naive+LosesVote", "--servers 2", "term, vote and log are persisted"),
         // Only a crash inside a handler shows it.
         ("quiet+SavesLate", "--part 4 --clients 0 --steps false", "a leader has the votes of a majority"),
         // No search gets this deep.
@@ -118,8 +119,8 @@ fn unknown() {
         ("--part 8 --max-term 9 --max-memory 20M", 21, "the memory limit"),
         ("--part 3 --links fifo", 20, "do not cover fifo links"),
         ("--part 3 --lease", 20, "do not cover leases"),
-        ("--part 3 --read-index", 20, "which looks at"),
-        ("--part 3 --check-quorum", 20, "which looks at"),
+        ("--part 3 --read-index", 20, "`--steps false` leaves it out"),
+        ("--part 3 --check-quorum", 20, "do not cover the property"),
     ] {
         let run = Run::of(&[], options);
         assert!(run.code == code && run.text.starts_with("unknown ") && run.text.contains(reason), "{run:?}");
@@ -129,16 +130,32 @@ fn unknown() {
     let run =
         Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], "--part 8 --max-term 1 --servers 4 --max-time 3s");
     assert!(run.code == 20 && run.text.starts_with("unknown "), "{run:?}");
+
+    // The search ends, but does not cover any number of crashes.
+    let run = Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], &format!("{TINY_CHANGE} --crashes 1"));
+    assert!(run.code == 20 && run.text.contains("no execution was found"), "{run:?}");
+
+    // This design appends every copy of a request.
+    let run = Run::of(&[(DESIGN, "literal")], "--servers 1 --max-term 1 --max-log 1000000 --max-memory 40M");
+    assert!(run.code == 21 && run.text.contains("takes many values"), "{run:?}");
 }
 
 fn vacuous() {
     for (options, goal) in [
-        ("--admin CHANGE:1,2,4 --max-term 1", "the voters become {1,2,4}"),
+        ("--part 8 --servers 1 --max-log 2", "the voters become {2}"),
+        ("--servers 2 --admin CHANGE:1;CHANGE:1,2 --max-term 1", "the voters become {1,2}"),
         ("--part 2 --max-term 0", "a server is leader"),
     ] {
         let run = Run::of(&[], options);
-        assert!(run.code == 12 && run.text.contains(&format!("no execution reaches `{goal}`")), "{run:?}");
+        assert!(
+            run.code == 12 && run.text.contains(&format!("`{goal}`, so this proof says little")),
+            "{run:?}"
+        );
     }
+
+    let run =
+        Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], "--servers 1 --admin LEARN:2;FORGET:2;CHANGE:2");
+    assert!(run.code == 12 && run.text.contains("`the voters become {2}`"), "{run:?}");
 }
 
 fn refused() {
@@ -147,6 +164,7 @@ fn refused() {
         ("--part 5", "has no proofs"),
         ("--servers 0", "needs a server"),
         ("--servers 60000", "at most 12 nodes"),
+        ("--admin CHANGE:1,2,4", "put `LEARN:4;`"),
         ("--admin JOIN:4", "is not a command"),
         ("--part 8 --spare 0", "add it with `--spare`"),
         ("--part 3 --strategy bfs", "unexpected argument"),
