@@ -6,7 +6,7 @@ use child::Process;
 use child::job::Job;
 use explainer::Found;
 use framework::testing::Lab;
-use search::{Start, Syntax};
+use search::{Start, Status, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::titles::Names;
@@ -60,8 +60,8 @@ impl Prepared {
             }
         };
         if answer.report.failures().next().is_none() {
-            let missed = answer.report.missed.iter().flat_map(|missed| &missed.goals);
-            return (conclusion_code(&answer.report), missed.map(|it| it.goal.clone()).collect());
+            let missed = answer.report.obligations.iter().filter(|it| it.status == Status::Missed);
+            return (conclusion_code(&answer.report), missed.map(|it| it.name.clone()).collect());
         }
 
         let names = Names::of_lab(lab);
