@@ -46,6 +46,12 @@ impl Raft {
         scenario(design, options)
     }
 
+    /// Returns a server that the value of `--admin` makes a voter although it is not a learner by then.
+    #[doc(hidden)]
+    pub fn stranger_in(admin: &str, members: u16) -> Option<Address> {
+        changes(members, false, admin)?.stranger()
+    }
+
     /// Returns the part that the options name.
     #[doc(hidden)]
     pub fn part_of(options: &LabOptions) -> Result<Option<u8>, String> {
@@ -162,11 +168,8 @@ impl Lab for Raft {
             return None;
         }
 
-        let parsed = |admin| commands(admin).filter_map(|text| AdminParser.command(text).ok()).collect();
-        let admins = Vec::from_iter(options.own.get("admin")?.split('|').map(parsed));
-        let members = (1..=options.servers.unwrap_or(3)).map(Address::server).collect();
         let has_spare = options.own("spare").is_ok_and(|spare: u16| spare > 0);
-        Some(Arc::new(Changes::new(&members, has_spare, &admins)?))
+        Some(Arc::new(changes(options.servers.unwrap_or(3), has_spare, options.own.get("admin")?)?))
     }
 
     fn default_workload(&self) -> Option<&'static str> {
@@ -327,6 +330,12 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
 /// Returns the commands of all administrators in the value of `--admin`.
 fn commands(admin: &str) -> impl Iterator<Item = &str> {
     admin.split([';', '|']).map(str::trim).filter(|command| !command.is_empty())
+}
+
+fn changes(members: u16, has_spare: bool, admin: &str) -> Option<Changes> {
+    let parsed = |admin| commands(admin).filter_map(|text| AdminParser.command(text).ok()).collect();
+    let admins = Vec::from_iter(admin.split('|').map(parsed));
+    Changes::new(&(1..=members).map(Address::server).collect(), has_spare, &admins)
 }
 
 fn members_stay(admin: &str) -> bool {

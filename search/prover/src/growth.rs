@@ -8,18 +8,18 @@ use crate::nodes::Nodes;
 
 /// The number of states that are looked at.
 const SAMPLE: usize = 2000;
-/// Rounds and indexes take fewer values in any system that a proof can finish.
+/// Indexes take fewer values in any system that a proof can finish.
 const VALUES_MIN: usize = 16;
 
 /// Returns the path of the number or collection that has taken the most values or sizes, if they are many.
-pub(crate) fn most_varied(nodes: &Nodes) -> Option<String> {
+pub(crate) fn most_varied(nodes: &Nodes, max_round: u32) -> Option<String> {
     let mut seen = BTreeMap::new();
     for state in nodes.ids().step_by(nodes.ids().len() / SAMPLE + 1) {
         add(&guard::catch(|| nodes[state].local.node.value()).ok()?, "", &mut seen);
     }
 
     let (path, values) = seen.into_iter().max_by_key(|(_, values)| values.len())?;
-    (values.len() >= VALUES_MIN).then(|| path.trim_start_matches('.').to_owned())
+    (values.len() >= VALUES_MIN + max_round as usize).then(|| path.trim_start_matches('.').to_owned())
 }
 
 fn add(value: &Value, path: &str, seen: &mut BTreeMap<String, BTreeSet<i128>>) {

@@ -66,7 +66,7 @@ impl<'a> Prover<'a> {
 
     /// Returns the path of a field that has taken suspiciously many values so far.
     pub fn growing_field(&self) -> Option<String> {
-        growth::most_varied(&self.table.nodes)
+        growth::most_varied(&self.table.nodes, self.table.problem.max_round)
     }
 
     /// Looks for an execution that confirms a suspicion. It is replayed from `start` and judged by `settings` alone, and then minimized.

@@ -120,7 +120,8 @@ impl Attempt<'_, '_> {
             Ok(proof) => return Ok(self.proved(Method::Superset, proof.unreachable)),
             Err(Stop::Suspected(suspicion)) => suspicion,
             Err(Stop::ReadsTooMuch(name)) => {
-                let property = format!("the property `{name}`; `--steps false` leaves it out");
+                let property =
+                    format!("the property `{name}`; `--steps false` leaves out all slow properties");
                 return Ok(Outcome::Unsupported(names.show(&property)));
             }
             Err(Stop::Unsupported(feature)) => return Ok(Outcome::Unsupported(feature)),

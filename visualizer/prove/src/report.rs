@@ -43,8 +43,10 @@ impl Row<'_> {
         }
     }
 
-    pub(crate) fn has_finding(&self) -> bool {
-        matches!(self.outcome, Outcome::Failed(_)) || self.code() == ExitCode::GoalNotFound
+    /// A larger system would only repeat a failure, or a goal that is out of reach.
+    pub(crate) fn ends_list(&self) -> bool {
+        matches!(self.outcome, Outcome::Failed(_))
+            || matches!(self.code(), ExitCode::GoalNotFound | ExitCode::Canceled)
     }
 
     /// Prints the error of an attempt that has no report, such as an invalid option, and returns its exit code.
@@ -59,7 +61,7 @@ impl Row<'_> {
         Some(match &self.outcome {
             Outcome::Proved(proved) if !proved.unreachable.is_empty() => {
                 format!(
-                    "but no execution reaches `{}`, so this proof says little",
+                    "but no execution reaches `{}`, so this proof says little. Either the bounds are too low, or the code stalls",
                     proved.unreachable.join("` or `")
                 )
             }
@@ -81,7 +83,7 @@ impl Row<'_> {
                 };
                 match growing {
                     Some(field) => format!(
-                        "{limit}. The field `{field}` takes many values; if it grows without a bound, no proof can end"
+                        "{limit}. The field `{field}` takes many values; if it only grows, cap or remove it"
                     ),
                     None => limit.to_owned(),
                 }
@@ -127,7 +129,7 @@ fn hanging(mut label: &str, text: &str, indent: usize, width: usize) -> Vec<Stri
 
 /// Prints all that follows the rows, and returns the exit code.
 pub(crate) fn conclude(request: &Request, rows: &[Row<'_>], console: &mut Console<'_>) -> ExitCode {
-    let last = rows.last().filter(|row| row.has_finding() || row.code() == ExitCode::Canceled);
+    let last = rows.last().filter(|row| row.ends_list());
     let decisive = last.or(rows.iter().find(|row| row.code() != ExitCode::Success));
 
     let written = if request.json {

@@ -46,8 +46,7 @@ pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
             let _reader_is_gone = console.print(&row.lines(console.width));
         }
 
-        // A larger system would only repeat a failure, or a goal that is out of reach.
-        let is_last = row.has_finding();
+        let is_last = row.ends_list();
         rows.push(row);
         if is_last {
             break;
@@ -75,6 +74,7 @@ impl Series<'_> {
         let outcome = self.attempt(system, Method::Superset, time / 10 * 9, console)?;
         let time = match outcome {
             Outcome::Suspected(_) => share().max(SEARCH_MIN),
+            Outcome::Stopped { .. } if self.cancel.is_canceled() => return Ok(outcome),
             // Endless states must not hide a shallow bug.
             Outcome::Stopped { .. } => time / 10,
             _ => return Ok(outcome),

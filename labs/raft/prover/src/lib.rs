@@ -28,7 +28,7 @@ const HELP: [(&str, &str); 9] = [
     ("workload", "The commands of each client; by default `PUT:k:%a`, where `%a` is its name"),
     ("spare", "Number of servers that join; inferred from `--admin`"),
     ("steps", "Also prove the step invariants; true by default"),
-    ("durable", "Prove that term, vote and log are persisted; true by default, except in parts 2 and 3"),
+    ("durable", "Prove that term, vote and log are persisted; by default from part 4 on, never in part 2"),
     ("max-term", "The last term; 2 by default"),
     ("max-log", "The greatest length of a log"),
 ];

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use framework::Address;
 use framework::testing::{CommandParser, LabOptions};
 use prove::{Arguments, System};
-use raft::{AdminCommand, AdminParser};
+use raft::{AdminCommand, AdminParser, Raft};
 use trace::numbers::counted;
 
 /// The list of each part. Each row has the options that differ from the defaults.
@@ -36,7 +36,7 @@ const LISTS: [(&str, &[&str]); 4] = [
     ),
 ];
 
-const PARTS: &str = "2 elections, 3 replication, 4 persistence, 8 membership";
+const PARTS: &str = "2 (elections), 3 (replication), 4 (persistence) or 8 (membership)";
 const WORKLOAD: &str = "PUT:k:%a";
 /// No proof gets anywhere near it.
 const TERM_MAX: u64 = 1000;
@@ -59,7 +59,9 @@ pub(crate) fn systems(given: &Arguments) -> Result<Vec<System>, String> {
         }
     };
     let Some((_, rows)) = LISTS.iter().find(|(name, _)| *name == part) else {
-        return Err(format!("`--part {part}` has no proofs; these parts have: {PARTS}"));
+        return Err(format!(
+            "`--part {part}` has no proofs; give {PARTS}. You can add a feature to these, such as `--snapshot-every 1`"
+        ));
     };
 
     if given.keys().any(|name| name != "part") {
@@ -105,7 +107,11 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
     let admin = all.get("admin").cloned().unwrap_or_default();
     let texts = Vec::from_iter(admin.split([';', '|']).map(str::trim).filter(|text| !text.is_empty()));
     let commands = texts.iter().map(|text| AdminParser.command(text)).collect::<Result<Vec<_>, _>>()?;
-    require_learners(servers, &commands)?;
+    if let Some(new) = Raft::stranger_in(&admin, servers as u16).and_then(|server| server.number()) {
+        return Err(format!(
+            "only a learner can become a voter: in `--admin`, put `LEARN:{new};` just before the change"
+        ));
+    }
     if all.contains_key("admin") {
         let last = AdminParser::servers(&texts)?.iter().filter_map(|server| server.number()).max();
         default(&mut all, "spare", u64::from(last.unwrap_or_default()).saturating_sub(servers));
@@ -117,43 +123,39 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
         let entries = entries(&all, &commands);
         default(&mut all, "max-log", entries);
     }
-    Ok(System { title: title(&all, &commands), left_out: left_out(part, &all), arguments: all })
+    Ok(System { title: title(&all, &commands), left_out: left_out(part, &all, &commands), arguments: all })
 }
 
-/// Refuses a change that every leader would refuse.
-fn require_learners(servers: u64, commands: &[AdminCommand]) -> Result<(), String> {
-    for command in commands {
-        let AdminCommand::ChangeMembership { voters, .. } = command else { continue };
-        let strangers = voters.iter().filter(|voter| !commands.contains(&AdminCommand::AddLearner(**voter)));
-        if let Some(new) =
-            strangers.filter_map(|voter| voter.number()).find(|number| u64::from(*number) > servers)
-        {
-            return Err(format!(
-                "only a learner can become a voter: in `--admin`, put `LEARN:{new};` before the change"
-            ));
-        }
-    }
-    Ok(())
-}
-
-fn left_out(part: &str, all: &Arguments) -> Vec<&'static str> {
+fn left_out(part: &str, all: &Arguments, commands: &[AdminCommand]) -> Vec<&'static str> {
     let is = |name: &str, value: &str| all.get(name).is_some_and(|given| given == value);
     let has_sequences = all.contains_key("admin") || all.get("workload").is_some_and(|it| it != WORKLOAD);
+    let is_transfer = |command: &AdminCommand| matches!(command, AdminCommand::TransferLeadership(_));
+    let longest_log =
+        if all.contains_key("max-log") { number(all, "max-log") } else { entries(all, commands) };
+
     let rows = [
+        (part == "8" && commands.iter().all(is_transfer), "membership"),
+        (changes(commands) > 1, "whether all changes fit into these bounds"),
+        (number(all, "snapshot-every") > longest_log, "snapshots, since no log gets long enough"),
         (part == "2", "logs, persistence and membership"),
-        (part == "3" && !is("durable", "true") || is("durable", "false"), "persistence"),
+        (part == "3" && !is("durable", "true") || is("durable", "false"), "persistence (`--durable`)"),
         (is("steps", "false"), "the properties of `--steps`"),
         (has_sequences, "pauses between commands"),
     ];
     rows.into_iter().filter(|(applies, _)| *applies).map(|(_, what)| what).collect()
 }
 
+fn changes(commands: &[AdminCommand]) -> usize {
+    commands.iter().filter(|it| matches!(it, AdminCommand::ChangeMembership { .. })).count()
+}
+
 /// Returns the length of a log with all commands, and with a no-op for each term.
 fn entries(all: &Arguments, commands: &[AdminCommand]) -> u64 {
     let workload = all.get("workload").map(|text| text.replace(['\r', '\n'], ","));
     let of_client = LabOptions { workload, ..LabOptions::default() }.commands().unwrap_or_default().len();
-    let changes = commands.iter().filter(|it| matches!(it, AdminCommand::ChangeMembership { .. })).count();
-    number(all, "clients") * of_client as u64 + (commands.len() + changes) as u64 + number(all, "max-term")
+    number(all, "clients") * of_client as u64
+        + (commands.len() + changes(commands)) as u64
+        + number(all, "max-term")
 }
 
 /// Writes a set of servers as `{1,2,4}`.

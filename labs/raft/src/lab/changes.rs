@@ -60,6 +60,11 @@ impl Changes {
         (lacks_admin || !asked.is_empty()).then(|| Self { asked, seen: Mutex::default() })
     }
 
+    /// Returns the first new voter that is not a learner when its change is asked for.
+    pub(crate) fn stranger(&self) -> Option<Address> {
+        self.asked.iter().find_map(|change| change.strangers.first().copied())
+    }
+
     fn seen(&self) -> MutexGuard<'_, BTreeMap<Servers, Seen>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -119,7 +119,7 @@ fn unknown() {
         ("--part 8 --max-term 9 --max-memory 20M", 21, "the memory limit"),
         ("--part 3 --links fifo", 20, "do not cover fifo links"),
         ("--part 3 --lease", 20, "do not cover leases"),
-        ("--part 3 --read-index", 20, "`--steps false` leaves it out"),
+        ("--part 3 --read-index", 20, "`--steps false` leaves out"),
         ("--part 3 --check-quorum", 20, "do not cover the property"),
     ] {
         let run = Run::of(&[], options);
@@ -143,7 +143,7 @@ fn unknown() {
 fn vacuous() {
     for (options, goal) in [
         ("--part 8 --servers 1 --max-log 2", "the voters become {2}"),
-        ("--servers 2 --admin CHANGE:1;CHANGE:1,2 --max-term 1", "the voters become {1,2}"),
+        ("--servers 2 --admin RETAIN:1;CHANGE:1,2 --max-term 1 --max-log 2", "the voters become {1,2}"),
         ("--part 2 --max-term 0", "a server is leader"),
     ] {
         let run = Run::of(&[], options);
@@ -153,8 +153,7 @@ fn vacuous() {
         );
     }
 
-    let run =
-        Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], "--servers 1 --admin LEARN:2;FORGET:2;CHANGE:2");
+    let run = Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], "--part 8 --servers 1 --max-log 2");
     assert!(run.code == 12 && run.text.contains("`the voters become {2}`"), "{run:?}");
 }
 
@@ -165,6 +164,8 @@ fn refused() {
         ("--servers 0", "needs a server"),
         ("--servers 60000", "at most 12 nodes"),
         ("--admin CHANGE:1,2,4", "put `LEARN:4;`"),
+        ("--admin LEARN:4;FORGET:4;CHANGE:1,2,4", "put `LEARN:4;`"),
+        ("--admin CHANGE:1,2;CHANGE:1,2,3", "put `LEARN:3;`"),
         ("--admin JOIN:4", "is not a command"),
         ("--part 8 --spare 0", "add it with `--spare`"),
         ("--part 3 --strategy bfs", "unexpected argument"),
