@@ -156,8 +156,7 @@ fn progress_text(system: &System, method: Method, width: usize) -> impl Fn(&Prog
 
     move |progress| {
         let numbers = format!(" ({} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
-        // A terminal echoes Ctrl-C, which must not begin another line.
-        let room = width.saturating_sub(numbers.len() + "^C ".len());
+        let room = width.saturating_sub(numbers.len());
         text::fit(&format!("{verb:9} {title}"), room) + &numbers
     }
 }
