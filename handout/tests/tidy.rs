@@ -121,7 +121,7 @@ fn the_index_of_raft_lists_every_property() {
 #[test]
 fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // Without programs, what two of them share, and tests.
-    let programs = ["driver", "bench", "api"].map(|kind| format!("{kind}/Cargo.toml"));
+    let programs = ["driver", "prover", "bench", "api"].map(|kind| format!("{kind}/Cargo.toml"));
     let of_labs = |(path, _): &(PathBuf, String)| {
         path.starts_with(root().join("labs"))
             && !programs.iter().any(|program| path.ends_with(program))
