@@ -170,7 +170,7 @@ impl Subject {
         effects
     }
 
-    /// As [`try_all`](Self::try_all), but without notes, and a handler runs only once if `is_familiar` accepts its result.
+    /// As `try_all`, but without notes, and a handler runs only once if `is_familiar` accepts its result.
     pub fn try_sparingly(&self, events: &[Event], is_familiar: IsFamiliar<'_>) -> Vec<Effect> {
         let [mut first, mut second] = <[Run; 2]>::default();
         let mut copy = None;
