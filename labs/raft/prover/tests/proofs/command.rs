@@ -16,6 +16,7 @@ const TINY_CHANGE: &str = "--part 8 --servers 1";
 pub(crate) fn trials() -> Vec<Trial> {
     let mut trials = vec![
         trial("command::every_list_is_proved_for_the_reference", lists),
+        trial("command::a_leader_that_sends_before_it_saves_is_proved", unsaved_entries),
         trial("command::a_violation_has_a_saved_trace", violations),
         trial("command::limits_and_other_features_are_unknown", unknown),
         trial("command::a_proof_in_which_nothing_happens_is_no_success", vacuous),
@@ -85,6 +86,12 @@ fn lists() {
     // A leader's view does not show whether the learner has a client's entry.
     let run = Run::of(&[], "--part 8 --clients 1 --max-term 1 --json");
     assert_eq!(run.json()["systems"][0]["method"], "superset");
+}
+
+/// A leader of this design sends entries before it saves them, so a crash can make it forget what it has sent.
+fn unsaved_entries() {
+    let run = Run::of(&[(DESIGN, "literal")], "--part 8 --servers 2 --crashes 2 --json");
+    assert_eq!(run.json()["verdict"], "proved");
 }
 
 fn violations() {
