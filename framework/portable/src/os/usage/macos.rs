@@ -4,9 +4,9 @@ use std::process::Command;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use libproc::pid_rusage::{RUsageInfoV0, pidrusage};
-use libproc::proc_pid::pidinfo;
-use libproc::task_info::TaskInfo;
+use libproc::libproc::pid_rusage::{RUsageInfoV0, pidrusage};
+use libproc::libproc::proc_pid::pidinfo;
+use libproc::libproc::task_info::TaskInfo;
 
 use super::{MachineMemory, Sample};
 
