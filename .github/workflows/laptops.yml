@@ -1,6 +1,7 @@
 # Runs the README's two commands on the systems that students have, and the tests of what differs between them.
 name: laptops
-on: [push, pull_request]
+# Started by hand: a copy with solutions is private, and there GitHub charges for these minutes.
+on: workflow_dispatch
 permissions:
   contents: read
 jobs:
