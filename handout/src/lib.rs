@@ -36,6 +36,7 @@ mod fixture;
 mod generate;
 mod grade;
 mod gradescope;
+mod harness;
 mod labs;
 mod lock;
 mod manifest;

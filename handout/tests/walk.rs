@@ -138,8 +138,18 @@ fn a_newcomer_implements_lab_0() {
     let out = repository().join("target/handout-class/sample");
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let line = format!("grade COPY/submission.zip --handout COPY/../clean --out {}", out.display());
-    let (code, text) = copy.handout(&line);
-    assert_eq!(code, Some(0), "{text}");
+    // A teaching assistant's machine lacks the handout's crates, and needs a network only once.
+    let grade = |is_offline: bool| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_handout"));
+        command.args(line.replace("COPY", &copy.0.display().to_string()).split_whitespace()).arg("--resume");
+        command.env("CARGO_HOME", dir.path().join("cargo")).env("CARGO_NET_OFFLINE", is_offline.to_string());
+        command.output().unwrap()
+    };
+    for (is_offline, code, downloads) in [(true, 2, true), (false, 0, true), (true, 0, false)] {
+        let output = grade(is_offline);
+        let text = String::from_utf8_lossy(&output.stderr);
+        assert_eq!((output.status.code(), text.contains("downloading")), (Some(code), downloads), "{text}");
+    }
     let results = fs::read_to_string(out.join("results.jsonl")).unwrap();
     let graded: serde_json::Value = serde_json::from_str(results.lines().nth(1).unwrap()).unwrap();
     assert_eq!(graded["name"], "submission");

@@ -40,6 +40,13 @@ impl Groups {
         groups
     }
 
+    /// Returns whether the kernel limits the memory. Under cgroup v2 that needs a grader in the root group, since any other group
+    /// with processes of its own cannot delegate the controller.
+    pub(super) fn limits_memory(&self) -> bool {
+        let files = ["memory.max", "memory.limit_in_bytes"];
+        self.0.iter().any(|group| files.iter().any(|file| group.join(file).is_file()))
+    }
+
     /// Returns the files in which a process writes `0` to enter.
     pub(super) fn entrances(&self) -> impl Iterator<Item = PathBuf> {
         self.0.iter().map(|group| group.join("cgroup.procs"))

@@ -137,6 +137,23 @@ pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
+/// Returns the memory limits of a suite, and what enforces them on this machine.
+pub(crate) fn describe_memory(limits: &Limits) -> String {
+    let enforcement = if Groups::with(limits).limits_memory() {
+        "enforced by a cgroup".to_owned()
+    } else {
+        format!("checked every {} ms, since no cgroup is available", SAMPLE.as_millis())
+    };
+    let address_space =
+        limits.address_mib.map(|mib| format!("; {mib} MiB of address space for this older handout"));
+
+    format!(
+        "{} MiB resident for a suite, {enforcement}{}",
+        limits.memory_mib,
+        address_space.unwrap_or_default()
+    )
+}
+
 /// A program to run.
 #[derive(Clone, Debug)]
 pub(crate) struct Job {

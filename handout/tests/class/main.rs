@@ -142,6 +142,14 @@ fn only_memory_in_use_counts_against_the_limit() {
     assert!(output.status.success(), "{}", text(&output));
     assert_eq!(class.outcomes("out")["reserves"], "41 [pass, pass, pass, pass]");
     assert_eq!(class.outcomes("out")["runs-away"], "21 [pass, killed, killed, pass]");
+
+    // Most machines give the grader no cgroup. Here they are hidden from it, in a mount namespace of its own.
+    let script = r#"
+        grade='TESTKIT_LINES=off "$HANDOUT" grade class --source "$COURSE" --out watched --memory 128'
+        if [ $EUID = 0 ]; then unshare --mount sh -c "mount -t tmpfs none /sys/fs/cgroup && $grade"; else sh -c "$grade"; fi"#;
+    let printed = submissions::succeeds(class.dir.path(), script);
+    assert!(printed.contains("memory: 128 MiB resident for a suite, checked every 100 ms"), "{printed}");
+    assert_eq!(class.outcomes("watched"), class.outcomes("out"));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Compiles and tests submissions in a sandbox, and appends their results to the log.
 
 pub(super) mod build;
+mod dependencies;
 pub(super) mod exam;
 pub(super) mod facts;
 pub(super) mod lines;

@@ -11,6 +11,7 @@ use crate::cargo;
 use crate::console::note;
 use crate::grade::options::{HANDOUT, HIDDEN, Options};
 use crate::grade::run::build::Builder;
+use crate::grade::run::dependencies;
 use crate::grade::run::exam::Exam;
 use crate::grade::run::facts::Facts;
 use crate::grade::run::one::Grader;
@@ -18,12 +19,17 @@ use crate::grade::run::slot::{Built, Refusal, Settings, Slot, Tools};
 use crate::grade::run::time::{Budget, Deadline};
 use crate::grade::store::grades::{Conditions, Grading, SCHEMA, Worth};
 use crate::grade::store::stored;
+use crate::harness::{self, MemoryLimit};
 use crate::manifest::Suite;
 use crate::results::{self, Record};
+use crate::sandbox;
 use crate::sandbox::jail::{self, Limits};
 
 /// The seconds for compiling the handout itself: it is trusted, there is much of it, and the machine may be slow.
 const HANDOUT_SECONDS: u64 = 4 * 3600;
+
+/// The copy of the handout on which cargo runs outside the sandbox. No submission gets into it.
+const CLEAN: &str = "toolchain";
 
 /// The tests of each suite, with their points.
 type Tests = BTreeMap<String, Vec<Worth>>;
@@ -99,7 +105,8 @@ pub(crate) fn prepare<'a>(facts: &'a Facts, exam: &'a Exam, jobs: usize) -> Resu
     let wants_lines = std::env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
     if wants_lines && exam.has_package("coverage") && lab.exists() && !reader.exists() {
         first.set(&exam.tree)?;
-        if let Err(error) = first.build_reader(&reader, &mut budget()) {
+        let fetched = dependencies::fetch(&scratch.join(CLEAN), &["--package=coverage".to_owned()]);
+        if let Err(error) = fetched.and_then(|()| first.build_reader(&reader, &mut budget())) {
             note(format!("feedback will have only inferred source locations: {error:#}"));
         }
     }
@@ -129,18 +136,17 @@ fn take_build(from: &Path, to: &Path) {
 
 fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
     let scratch = &options.out.join(".work");
-    // The handout names its toolchain in a file.
-    let place = scratch.join("toolchain");
-    fs::create_dir_all(&place)?;
-    if exam.tree.0.contains_key("rust-toolchain.toml") {
-        exam.tree.write_file(&place, "rust-toolchain.toml")?;
-    }
+    // The handout names its toolchain and its dependencies.
+    let place = scratch.join(CLEAN);
+    exam.tree.sync(&place, &|_| false)?;
+    let tools = Tools::find(&place)?;
+    dependencies::fetch(&place, &selection(exam))?;
+
     let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = options.conditions;
     // The harness of handouts before 2026.6 fits its searches to a quarter of the address space, and knows of no other limit.
-    let harness = exam.tree.text("tests/support/src/effort.rs");
-    let is_old = harness.is_ok_and(|source| !source.contains("TESTKIT_MEMORY"));
+    let is_old = harness::memory_limit(&exam.tree)? == MemoryLimit::AddressSpace;
     let settings = Settings {
-        tools: Tools::find(&place)?,
+        tools,
         selection: selection(exam),
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
@@ -157,6 +163,8 @@ fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
         seed,
         closed: options.hidden.is_some() && !exam.backend.isolates(),
     };
+    note(format!("memory: {}", sandbox::describe_memory(&settings.limits)));
+
     let own = jail::processors();
     (0..jobs)
         .map(|number| {
