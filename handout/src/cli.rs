@@ -277,7 +277,7 @@ struct Grade {
     /// The number of submissions to grade in parallel
     #[arg(long, default_value_t = 1)]
     jobs: usize,
-    /// Only these suites: `3` for `part3`, or its name. The default is all that are not optional
+    /// The suites that count: `3` for `part3`, or its name. The default is all that are not optional, of every lab in the handout
     #[arg(long, value_name = "SUITE,…", value_delimiter = ',')]
     suites: Vec<String>,
     /// Only tests whose names contain one of these words

@@ -9,9 +9,9 @@ use format::Selection;
 use zip::write::SimpleFileOptions;
 
 use crate::archive;
-use crate::console::say;
+use crate::console::{note, say};
 use crate::generate::{self, NewHandout};
-use crate::grade::Shown;
+use crate::grade::{Shown, several_labs};
 use crate::lock;
 use crate::manifest;
 use crate::tree::Tree;
@@ -86,6 +86,11 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
     }
     if known.is_empty() {
         bail!("the handout has no suites to grade with");
+    }
+    if options.suites.is_empty()
+        && let Some(warning) = several_labs(&manifest::suites(&all)?)
+    {
+        note(format!("warning: {warning}"));
     }
     let mut what = Vec::new();
     if !options.suites.is_empty() {

@@ -53,6 +53,7 @@ pub(crate) use merge::run as merge;
 pub(crate) use options::{Options, Outcome};
 pub(crate) use regrade::Regrade;
 pub(crate) use replay::Replay;
+pub(crate) use run::exam::several_labs;
 pub(crate) use store::grades::{Conditions, Shown};
 pub(crate) use store::shard::Shard;
 
@@ -79,7 +80,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         ));
     } else if intake.submissions.iter().any(Submission::is_repository) {
         note(
-            "git repositories are graded as they are checked out; `--deadline` takes the last commit before a time",
+            "git repositories are graded as they are checked out; `--deadline` takes the last commit before a time, and a late policy needs it",
         );
     }
     let class = &intake.submissions;
@@ -91,14 +92,22 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         note(format!("shard {shard} of {}", count(class.len(), "submission")));
     }
     warn_of_other_handouts(&submissions, &course)?;
+    let unchosen = facts.unchosen_suites(&exam);
+    if let Some(warning) = &unchosen {
+        note(format!("warning: {warning}"));
+    }
 
     let grader = prepare(&facts, &exam, jobs)?;
     let pending = Pending::open(&facts, &course, grader.grading.clone())?;
+    note(format!("suites that count: {}", pending.counted.shares()));
     pending.receive(&intake)?;
+    let outdated = pending.outdated(&submissions);
     prepare::keep_exam(options, &exam)?;
     let failures = pending.grade(&submissions, jobs, |job, task| grader.grade(job, task))?;
 
-    let is_settled = publish(&options.out, facts.roster.as_ref())?.summarize(started, options.outcome.strict);
+    let mut published = publish(&options.out, facts.roster.as_ref())?;
+    published.warnings.extend(unchosen.into_iter().chain(outdated));
+    let is_settled = published.summarize(started, options.outcome.strict);
     for (name, error) in &failures {
         say(format!("not graded: {name}: {error}"));
     }

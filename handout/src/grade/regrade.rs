@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::console::say;
+use crate::console::{note, say};
 use crate::grade::intake::origin::Origin;
 use crate::grade::intake::{self, Content, Course};
 use crate::grade::marks::names::{Names, Target};
@@ -41,6 +41,14 @@ pub(super) struct Work {
     pub(super) record: Graded,
     pub(super) content: Content,
     pub(super) table: Option<String>,
+}
+
+impl Work {
+    fn unchanged(record: &Graded, content: Content) -> Self {
+        let Graded { origin, notes, doubts, .. } = record.clone();
+        let content = Content { tree: content.tree, origin, notes, doubts, ..Content::default() };
+        Self { record: record.clone(), content, table: None }
+    }
 }
 
 impl Regrade {
@@ -80,9 +88,7 @@ pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Resul
     };
     let hash = content.tree.hash();
     if let Some(record) = counted.filter(|record| record.hash == hash) {
-        let Graded { origin, notes, doubts, .. } = record.clone();
-        let content = Content { tree: content.tree, origin, notes, doubts, ..Content::default() };
-        return Ok(Some(Work { record: record.clone(), content, table: None }));
+        return Ok(Some(Work::unchanged(record, content)));
     }
 
     let is_original = own.as_ref().is_some_and(|own| *own.uploaded() == hash);
@@ -102,10 +108,48 @@ pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Resul
         return Ok(None);
     }
 
+    if let Some(other) = other_author(facts, &logged, own.as_ref(), &found.name, &hash) {
+        bail!(
+            "this seems to be the upload of `{other}`; if it is by `{student}`, give a copy with another name"
+        );
+    }
+
+    // Students often mail only the file that they have corrected.
+    if let Some(record) = counted.filter(|record| record.refused.is_none()) {
+        match sources::unchanged(record, out, course) {
+            Ok(earlier) => {
+                content =
+                    intake::single(upload, course)?.submissions[0].read_over(&earlier.tree.taken, course)?
+            }
+            Err(error) => note(format!("warning: no file is taken from the earlier upload: {error:#}")),
+        }
+        if content.tree.hash() == record.hash {
+            return Ok(Some(Work::unchanged(record, content)));
+        }
+    }
+
+    let hash = content.tree.hash();
     let name = own.as_ref().map_or_else(|| intake::plain(student), |own| format!("{}-{hash:.8}", own.name));
     let table = own.map(|own| paste::replace(&own.name, own.uploaded(), &name));
     content.origin = Origin { is_replacement: table.is_some(), ..Origin::default() };
     Ok(Some(Work { record: Graded::new(&name, hash), content, table }))
+}
+
+/// Returns the submission of another student, if the upload is named after that student, or is that submission in its folder.
+fn other_author(
+    facts: &Facts<'_>,
+    class: &[Graded],
+    own: Option<&Graded>,
+    name: &str,
+    hash: &str,
+) -> Option<String> {
+    let path = &facts.options.submissions[0];
+    let around =
+        class.iter().filter(|one| one.hash == hash && path.iter().any(|folder| *folder == *one.name));
+
+    let names = [name].into_iter().chain(around.map(|one| one.name.as_str()));
+    let mut found = names.filter_map(|name| Some(find(facts, class.to_vec(), name).ok()??.name));
+    found.find(|other| own.is_none_or(|own| own.name != *other))
 }
 
 /// Returns the submission that counts for a student, if there is one.

@@ -1,11 +1,14 @@
 //! Random classes on each platform, from the download to the gradebook. Each student's true points are known.
 
+mod columns;
 mod exports;
+mod falls;
 mod folder;
 mod imports;
 mod laws;
 mod mistakes;
 mod pasting;
+mod policies;
 mod regrades;
 mod repositories;
 mod reruns;

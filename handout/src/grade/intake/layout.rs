@@ -55,7 +55,24 @@ pub(super) struct Project {
     pub(super) notes: Vec<String>,
     pub(super) doubts: Vec<String>,
     /// Whether it was found in a lab's folder, rather than pieced together from loose files.
-    is_rooted: bool,
+    pub(super) is_rooted: bool,
+}
+
+impl Project {
+    /// Adds the `earlier` files that it lacks, except in a lab whose folder it has in full.
+    pub(super) fn complete_from(&mut self, earlier: &Files, course: &Course) {
+        let lacks =
+            |path: &String| !self.files.contains_key(path) && !self.files.contains_key(&other_layout(path));
+        let missing = course.handout.student_files.keys().filter(|path| lacks(path) && course.counts(path));
+        let incomplete = BTreeSet::from_iter(missing.map(|path| lab_of(path)));
+
+        let mut kept = earlier.clone();
+        kept.retain(|path, _| lacks(path) && (!self.is_rooted || incomplete.contains(&lab_of(path))));
+        if !kept.is_empty() {
+            self.notes.push(format!("taken from the earlier upload: {}", listed(kept.keys())));
+        }
+        self.files.extend(kept);
+    }
 }
 
 /// The files of an upload, by their paths in it. An opened archive counts as a folder.

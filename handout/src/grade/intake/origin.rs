@@ -102,6 +102,13 @@ impl Origin {
         (at.map(|[first, _]| first.as_second()), self.attachment)
     }
 
+    /// Returns whether Canvas got this upload before another one of the same student. On other platforms, an older upload may be
+    /// the one that the student or the staff have selected.
+    pub(crate) fn is_superseded_by(&self, other: &Self) -> bool {
+        let numbers = self.attachment.zip(other.attachment);
+        numbers.is_some_and(|(own, others)| own < others) && (other.late || !self.late)
+    }
+
     /// Returns whether the download may have earlier work too.
     pub(crate) fn has_history(&self) -> bool {
         self.commit.is_some() || self.at.is_some() && self.uploads.len() > 1

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, bail};
-use format::{Edition, GradedTree, LastRun, lab_of, stubs};
+use format::{Edition, Files, GradedTree, LastRun, lab_of, stubs};
 use jiff::Timestamp;
 
 use super::label::Label;
@@ -144,7 +144,15 @@ impl Submission {
     ///
     /// It cannot be read, or no file of it counts: in words for its author.
     pub(crate) fn read(&self, course: &Course) -> Result<Content> {
-        let (project, origin) = self.project(course);
+        self.read_over(&Files::new(), course)
+    }
+
+    /// Reads it as a correction of some `earlier` files.
+    pub(crate) fn read_over(&self, earlier: &Files, course: &Course) -> Result<Content> {
+        let (mut project, origin) = self.project(course);
+        if !earlier.is_empty() {
+            project.complete_from(earlier, course);
+        }
         let tree = GradedTree::new(&course.handout, &course.files, &project.files);
         if tree.taken.is_empty() {
             let example =
@@ -235,6 +243,7 @@ impl Submission {
             all.files.retain(|path, _| last.is_loose() || !is_in(&next.labs, path));
             all.files.extend(next.files);
             all.labs.extend(next.labs);
+            all.is_rooted |= next.is_rooted;
             (all.about, all.edition, latest) = (next.about, next.edition.or(all.edition), Some(last));
         }
         let origin = latest.map_or(&self.origin, |upload| &upload.label.origin);

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::commit::{check_commit, doubt_about_age, doubts_without_commit};
 use super::{Applied, Fault, Marks, Waive};
 use crate::grade::intake::origin::Origin;
-use crate::grade::marks::late::{self, Clue, Clues, Rules, Ruling, Time};
+use crate::grade::marks::late::{self, Clue, Clues, Policy, Rules, Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::typed::Typed;
 use crate::grade::marks::versions::Comparison;
@@ -88,7 +88,16 @@ impl Marks {
     }
 
     pub(crate) fn has_late_policy(&self) -> bool {
-        self.late.is_some()
+        self.own_policy().is_some()
+    }
+
+    pub(crate) fn platform_deducts(&self) -> bool {
+        self.late.as_ref().is_some_and(|policy| policy.by_platform && !policy.has_penalty())
+    }
+
+    /// Returns the late policy, unless the platform applies it.
+    pub(super) fn own_policy(&self) -> Option<&Policy> {
+        self.late.as_ref().filter(|_| !self.platform_deducts())
     }
 
     /// Returns whether the late policy is valid and has a deadline, so that `[[submitted]]` can settle a time.
@@ -196,6 +205,7 @@ impl Marks {
             };
 
             for target in applied.each("total", names, submissions) {
+                applied.totals.insert(target);
                 match target {
                     Target::Submission(at) => class.graded[at].set_total(wanted, why),
                     Target::Absent(row) => *applied.awarded.entry(row).or_default() = wanted,
@@ -233,12 +243,16 @@ impl Marks {
                     .push(Clue::new(Time::At(mark.at.to_string()), "`[[submitted]]`"));
             }
         }
-        let rules = self.late.as_ref().map(|policy| policy.rules().map_err(|error| format!("{error:#}")));
+        let rules = self.own_policy().map(|policy| policy.rules().map_err(|error| format!("{error:#}")));
         let cut_off = class.grading.deadline.as_deref().and_then(|text| self.deadline(text).ok());
         if rules.is_none() && (!self.extension.is_empty() && cut_off.is_none() || !self.submitted.is_empty())
         {
-            applied
-                .fail(Fault::Unfit, "`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
+            let problem = if self.platform_deducts() {
+                "have no effect with `by_platform`; enter them on the platform"
+            } else {
+                "need a table `[late]`"
+            };
+            applied.fail(Fault::Unfit, format!("`[[extension]]` and `[[submitted]]` {problem}"));
         }
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let of_cut_off = cut_off.as_ref().filter(|_| rules.is_none()).map(Rules::of_cut_off);
@@ -269,6 +283,9 @@ impl Marks {
             if let Some((cut_off, commit)) = cut_off.as_ref().zip(graded.origin.commit.as_ref()) {
                 check_commit(commit, late::extended(cut_off, &clues.extensions), &mut ruling);
                 ruling.doubts.extend(doubt_about_age(commit, graded.origin.late, cut_off, due));
+            }
+            if self.platform_deducts() && graded.origin.late {
+                graded.notes.push("these points are before the platform's late penalty".to_owned());
             }
             ruling.doubts.extend(doubts_without_commit(graded, &clues.extensions));
             let valid = rules.as_ref().and_then(|rules| rules.as_ref().ok());

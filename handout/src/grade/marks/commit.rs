@@ -4,9 +4,24 @@ use jiff::Zoned;
 
 use crate::grade::intake::dates;
 use crate::grade::intake::origin::Commit;
+use crate::grade::marks::Marks;
 use crate::grade::marks::late::{Clue, Extension, Ruling};
 use crate::grade::review::reason::{Reason, Stored};
+use crate::grade::store::class::Class;
 use crate::grade::store::grades::Graded;
+
+impl Marks {
+    /// Returns a doubt if `--deadline` leaves out every commit that the late policy is about.
+    pub(crate) fn unreachable_policy(&self, class: &Class) -> Option<String> {
+        let cut_off = self.deadline(class.grading.deadline.as_deref()?).ok()?;
+        self.own_policy()?.begins_after(&cut_off).then(|| {
+            format!(
+                "the late policy can never apply, since `--deadline` leaves out all commits after {}",
+                dates::show(&cut_off)
+            )
+        })
+    }
+}
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
 pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {

@@ -33,6 +33,8 @@ pub(crate) struct Policy {
     /// Taken for each calendar day or part of one.
     percent_per_day: f64,
     max_percent: Option<f64>,
+    /// Whether the platform deducts instead of the grader.
+    pub(super) by_platform: bool,
 }
 
 /// A fact and its source, in words.
@@ -165,8 +167,20 @@ const PLACES: [(&str, &str); 3] =
     [("EST", "America/New_York"), ("MST", "America/Denver"), ("GMT", "Europe/London")];
 
 impl Policy {
+    pub(super) fn has_penalty(&self) -> bool {
+        self.percent != 0.0 || self.percent_per_day != 0.0
+    }
+
+    /// Returns whether it has a penalty, and all work until `cut_off` is on time.
+    pub(super) fn begins_after(&self, cut_off: &Zoned) -> bool {
+        let Ok(rules) = self.rules() else { return false };
+        let days = rules.due().and_then(|due| rules.late_days(cut_off.timestamp(), due).ok());
+        self.has_penalty() && days == Some(0)
+    }
+
     /// Checks the numbers and the deadline.
     pub(crate) fn rules(&self) -> Result<Rules<'_>> {
+        ensure!(!self.by_platform, "with `by_platform` and a percentage, students would lose points twice");
         for percent in [self.percent, self.percent_per_day].into_iter().chain(self.max_percent) {
             ensure!((0.0..=100.0).contains(&percent), "{percent} is not a percentage from 0 to 100");
         }

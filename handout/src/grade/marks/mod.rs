@@ -51,6 +51,9 @@ pub(crate) struct Marks {
     reviewed: Vec<Reviewed>,
     /// Reviews of students without a submission, under a name that states the effect.
     zero_if_absent: Vec<Reviewed>,
+    /// The file's contents.
+    #[serde(skip)]
+    pub(crate) text: String,
 }
 
 /// A grade on the platform that the computed one may replace.
@@ -134,6 +137,8 @@ pub(crate) struct Applied {
     pub(crate) wanted: BTreeMap<String, usize>,
     /// The submissions and students with an extension.
     pub(crate) extended: BTreeSet<Target>,
+    /// The submissions and students that `[[total]]` names.
+    pub(crate) totals: BTreeSet<Target>,
     /// The points given by hand to students without a submission, by row.
     pub(crate) awarded: BTreeMap<usize, f64>,
     /// The doubts about marks and times that were applied.
@@ -211,12 +216,17 @@ impl Marks {
         }
         let text = portable::read_text(&path)
             .with_context(|| format!("no grades were written: cannot read `{}`", path.display()))?;
-        toml_edit::de::from_str(&text).map(Some).with_context(|| {
+        Self::parse(text).map(Some).with_context(|| {
             format!(
                 "no grades were written: `{}` is invalid; docs/gradebooks.md has its tables",
                 path.display()
             )
         })
+    }
+
+    pub(crate) fn parse(text: String) -> Result<Self> {
+        let marks = toml_edit::de::from_str(&text)?;
+        Ok(Self { text, ..marks })
     }
 
     /// Applies waivers and comments to a class without marks. The reviews of the `lapsed` names do not count.
@@ -390,7 +400,7 @@ fn template(class: &Class) -> String {
         "# Your decisions about this grading. After each change, run `cargo handout mark` on this folder. It runs no tests, and
 # prints the grades that change. Delete a table to undo it. docs/gradebooks.md lists all tables.
 #
-# The late policy. On Canvas, use Canvas's own policy instead: its download has no times. Never use both.
+# The late policy. If the platform deducts for lateness, as Canvas can, set only `by_platform` to true in this table.
 # [late]
 # due = 2026-03-01T23:59:00
 # zone = \"America/New_York\"

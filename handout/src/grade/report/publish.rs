@@ -10,11 +10,12 @@ use crate::console::{count, listed, note, say};
 use crate::grade::marks::names::Target;
 use crate::grade::marks::{self, Applied, Fault, Marks};
 use crate::grade::report::{self, changes};
-use crate::grade::review::paste;
+use crate::grade::review::falls::Baselines;
 use crate::grade::review::questions::{self, Question};
 use crate::grade::review::student::Student;
 use crate::grade::review::students::{self, Decided};
 use crate::grade::review::ties::Ties;
+use crate::grade::review::{offers, paste};
 use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
@@ -34,6 +35,8 @@ pub(crate) struct Published<'a> {
     pub(crate) warnings: Vec<String>,
     /// A line for each grade that this run has changed.
     pub(crate) changes: Vec<String>,
+    /// A line for each grade in the export that is taken to have the platform's late penalty.
+    deductions: Vec<String>,
     /// Whether no report was written, because of an error in the marks.
     pub(crate) is_withheld: bool,
 }
@@ -46,9 +49,24 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     // The roster and the marks fit once all shards are merged.
     let is_whole = class.grading.shard.is_none();
     let mut ties = Ties::read(out)?;
+    if ties.baselines.is_empty() && is_whole {
+        ties.baselines = first_baselines(&class, &decisions, out)?;
+    }
     let downloads = Downloads::read(&[out])?;
-    let Decided { students, marks, gradebook, recipients, mut attention, asked } =
-        students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
+    let (undeducted, deductions) = students::undo_deductions(&class, &decisions, roster).unzip();
+    let roster = undeducted.as_ref().or(roster);
+
+    let decide = |class: &mut Class, marks: &Marks, ties: &mut Ties| {
+        students::decide(class, marks, roster.filter(|_| is_whole), ties, waiting.is_empty())
+    };
+    let mut unmarked = class.for_trial();
+    let mut decided = decide(&mut class, &decisions, &mut ties)?;
+    ties.asked = Some(std::mem::take(&mut decided.asked));
+    offers::disarm(&mut decided, &decisions, |pasted| decide(&mut unmarked, pasted, &mut ties.clone()))?;
+
+    let Decided { students, marks, gradebook, recipients, mut attention, .. } = decided;
+    attention
+        .extend(decisions.unreachable_policy(&class).and_then(|text| Question::of_policy(text, &decisions)));
     let others = downloads.all_questions(&class.graded).chain(other_tests(&class));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
@@ -64,7 +82,6 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
 
     if !is_withheld {
         if is_whole {
-            ties.asked = Some(asked);
             ties.write(out)?;
             attention.extend(waiting);
         }
@@ -73,7 +90,28 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     }
     // `mark` finishes a withheld run, and needs its roster for that.
     roster.map(|roster| roster.keep(out, gradebook.as_ref().filter(|_| !is_withheld))).transpose()?;
-    Ok(Published { out, class, marks, students, gradebook, attention, warnings, changes, is_withheld })
+    let deductions = deductions.unwrap_or_default();
+    Ok(Published {
+        out,
+        class,
+        marks,
+        students,
+        gradebook,
+        attention,
+        warnings,
+        changes,
+        deductions,
+        is_withheld,
+    })
+}
+
+/// Returns the grades under the kept roster, for an older folder that has recorded none.
+fn first_baselines(class: &Class, marks: &Marks, out: &Path) -> Result<Baselines> {
+    let mut ties = Ties::default();
+    if let Ok(Some(kept)) = Roster::read(&GradebookOptions::default(), &[out]) {
+        students::decide(&mut class.for_trial(), marks, Some(&kept), &mut ties, true)?;
+    }
+    Ok(ties.baselines)
 }
 
 /// Returns the warnings that `reasons` does not settle, each after the name of its submission or student.
@@ -128,7 +166,8 @@ pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
         let (marks, roster) =
             (Marks::read(from)?.unwrap_or_default(), Roster::read(&GradebookOptions::default(), &[from])?);
         let is_complete = waiting(&class, from, &marks).is_empty();
-        students::decide(&mut class, &marks, roster.as_ref(), &mut ties, is_complete)?;
+        let undeducted = students::undo_deductions(&class, &marks, roster.as_ref()).map(|(roster, _)| roster);
+        students::decide(&mut class, &marks, undeducted.or(roster).as_ref(), &mut ties, is_complete)?;
     }
     ties.write(out)
 }
@@ -155,6 +194,23 @@ impl Published<'_> {
         note(format!("the test results are kept; correct the file, and run `mark` on `{out}`"));
     }
 
+    /// Prints the late work that the grades do not show.
+    fn list_late_work(&self) {
+        let has_later =
+            |one: &&Graded| one.origin.commit.as_ref().is_some_and(|commit| commit.next.is_some());
+        let names = Vec::from_iter(self.class.graded.iter().filter(has_later).map(|one| one.name.as_str()));
+        if !names.is_empty() {
+            say(format!("repositories with ungraded commits after `--deadline`: {}", names.join(", ")));
+        }
+
+        if !self.deductions.is_empty() {
+            say(format!("taken for the platform's late penalty: {}", self.deductions.len()));
+        }
+        for deduction in &self.deductions {
+            say(format!("  {deduction}"));
+        }
+    }
+
     /// Prints the changed grades, the flags, and the places of the reports. Returns false if they were withheld, or if there are flags and `strict` is set.
     pub(crate) fn conclude(&self, strict: bool) -> bool {
         if self.is_withheld {
@@ -162,6 +218,8 @@ impl Published<'_> {
             return false;
         }
 
+        say(format!("suites that count: {}", self.class.grading.shares()));
+        self.list_late_work();
         say(format!("grades changed: {}", self.changes.len()));
         for change in &self.changes {
             say(format!("  {}", change.replace('\n', "\\n")));
@@ -181,8 +239,11 @@ impl Published<'_> {
             let file = self.out.join(marks::FILE);
             say(format!("once you have checked a case, add its lines to {} and run `mark`", file.display()));
         }
-        if let Some(Gradebook { column, read, .. }) = &self.gradebook {
+        if let Some(Gradebook { column, read, restored, .. }) = &self.gradebook {
             say(format!("columns read from the roster: {}", listed(read)));
+            if !restored.is_empty() {
+                say(format!("columns kept from your earlier roster: {}", listed(restored)));
+            }
             let absent: Vec<&str> =
                 self.students.iter().filter(|one| one.is_absent).map(|one| one.name.as_str()).collect();
             if !absent.is_empty() {

@@ -68,3 +68,15 @@ pub(crate) fn submitted(submission: &str) -> String {
 pub(crate) fn alternative(table: &str) -> String {
     table.replacen("# ", "# Or, if uncommented: ", 1).trim_end().replace('\n', "\n# ") + "\n"
 }
+
+/// Comments out the tables of an answer that would leave a grade lower than it was.
+pub(crate) fn disarmed(answer: &str) -> String {
+    if answer.lines().all(|line| line.starts_with('#')) {
+        return answer.to_owned();
+    }
+
+    let lines = answer.lines().flat_map(|line| [if line.starts_with('#') { "" } else { "# " }, line, "\n"]);
+    format!("# Uncomment this only if the lower grade is right.\n{}", String::from_iter(lines))
+}
+
+pub(crate) const BY_PLATFORM: &str = "# Takes late students' lower grades on the platform for its late penalty. Add it once.\n[late]\nby_platform = true\n";

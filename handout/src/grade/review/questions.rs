@@ -35,6 +35,13 @@ impl Question {
             .then(|| Self { answer: paste::review("reasons", &[&text]), ..Self::new(text) })
     }
 
+    /// Returns the question about a late policy that `--deadline` keeps from applying, unless it is answered.
+    pub(crate) fn of_policy(text: String, marks: &Marks) -> Option<Self> {
+        let question = Self::unless_settled(text, marks)?;
+        let advice = "# To accept late work, run `grade` with the end of the late period as `--deadline`, a new `--out`, and this folder as `--since`.\n";
+        Some(Self { answer: advice.to_owned() + &paste::alternative(&question.answer), ..question })
+    }
+
     pub(crate) fn line(&self) -> String {
         self.subject.as_ref().map_or(self.text.clone(), |subject| format!("{subject}: {}", self.text))
     }
@@ -114,7 +121,13 @@ impl Questions<'_> {
             }
             (Reason::UndoneGrade { grade }, _) => paste::alternative(&overwrite(grade)),
             (Reason::EditedGrade { grade, .. }, Some(name)) => {
-                self.review_of(name) + &paste::alternative(&overwrite(grade))
+                let is_lower = grade.parse().is_ok_and(|grade: f64| grade < student.computed);
+                let keep = if student.is_late && is_lower {
+                    self.after_deduction(name)
+                } else {
+                    self.review_of(name)
+                };
+                keep + &paste::alternative(&overwrite(grade))
             }
             (_, Some(name)) => self.review_of(name),
             (_, None) => match identifiers.iter().find(is_exact) {
@@ -122,6 +135,19 @@ impl Questions<'_> {
                 None => paste::zero("reasons", &[&reason.to_string()]),
             },
         }
+    }
+
+    /// Returns the answers to a lower grade on the platform, if that may be its late penalty. A review would freeze the grade.
+    fn after_deduction(&self, submission: &str) -> String {
+        let advice = if self.marks.has_late_policy() {
+            "# If this is the platform's late penalty, the student loses points twice. Use only one policy.\n"
+                .to_owned()
+        } else if self.marks.platform_deducts() {
+            "# If this is only the platform's late penalty, use `[[overwrite]]`.\n".to_owned()
+        } else {
+            paste::alternative(paste::BY_PLATFORM)
+        };
+        paste::disarmed(&self.review_of(submission)) + &advice
     }
 
     /// Returns the questions about missing and ambiguous matches. `teams` has the tables that exist already.

@@ -6,6 +6,7 @@ use crate::grade::review::paste;
 
 /// The beginnings by which stored reasons are recognized.
 const CELL: &str = "the grade in the roster";
+const FELL: &str = "the computed grade fell";
 pub(crate) const HOME_RUN: &str = "its author had";
 pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
 
@@ -45,6 +46,8 @@ pub(crate) enum Reason {
     UndoneGrade { grade: String },
     #[error("{CELL} is an earlier run's {grade}, but there is no submission")]
     GradeWithoutWork { grade: String },
+    #[error("{FELL} from {from} to {to}: {cause}")]
+    Fell { from: String, to: String, cause: &'static str },
 }
 
 impl Reason {
@@ -108,6 +111,7 @@ pub(crate) enum Stored {
     /// The student's own run earned other points.
     HomeRun,
     Cell,
+    Fell,
     NoCommit,
     Other,
 }
@@ -117,6 +121,7 @@ impl Stored {
         match text {
             _ if text.starts_with(HOME_RUN) => Self::HomeRun,
             _ if text.starts_with(CELL) => Self::Cell,
+            _ if text.starts_with(FELL) => Self::Fell,
             _ if text.contains(NO_COMMIT) => Self::NoCommit,
             _ => Self::Other,
         }

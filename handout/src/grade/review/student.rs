@@ -14,6 +14,10 @@ pub(crate) struct Student {
     pub(crate) computed: f64,
     /// The cell of the gradebook, or without a roster the points. Every report shows this.
     pub(crate) grade: Option<String>,
+    /// The grade before a fall that nobody has explained or accepted.
+    pub(crate) fallen_from: Option<f64>,
+    /// Whether the submission is late.
+    pub(crate) is_late: bool,
     /// The sources of the four facts, in words.
     pub(crate) identity: String,
     pub(crate) team: String,

@@ -9,6 +9,7 @@ use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::{Applied, Marks, misfits};
 use crate::grade::report::recipients::Recipients;
 use crate::grade::review::enrollment::notice_returns;
+use crate::grade::review::falls::{self, Baselines, Fall, Standings};
 use crate::grade::review::questions::{Question, Questions};
 use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::review::student::Student;
@@ -28,6 +29,7 @@ pub(crate) struct Decided {
     pub(crate) attention: Vec<Question>,
     /// The doubts that a review can answer, or has answered.
     pub(crate) asked: Asked,
+    standings: Standings,
 }
 
 /// Applies the marks to a class. Students without a submission get 0 only if the grading `is_complete`.
@@ -38,6 +40,8 @@ pub(crate) fn decide(
     ties: &mut Ties,
     is_complete: bool,
 ) -> Result<Decided> {
+    let with_old_marks = with_old_marks(class, marks, roster, &ties.baselines)?;
+
     let mut applied = Applied::default();
     marks.replace(&mut class.graded, &mut applied);
     let teams = marks.teams(&class.graded, &mut applied);
@@ -59,9 +63,20 @@ pub(crate) fn decide(
     misfits::check_names(&class.graded, matched, &mut ties.meant, &mut applied);
     if let Some(matched) = matched {
         misfits::check_members(matched, &mut applied);
+        ties.baselines.add_exported(matched, class.points());
     }
+    let standings = Standings::of(class, matched, &applied);
+    let falls = ties.baselines.falls(&standings, with_old_marks.as_ref());
 
-    let mut review = Review { class, marks, applied: &applied, rulings: &rulings, answered: BTreeMap::new() };
+    let mut review = Review {
+        class,
+        marks,
+        applied: &applied,
+        rulings: &rulings,
+        falls: &falls,
+        is_complete,
+        answered: BTreeMap::new(),
+    };
     let asked = review.tie(matched, ties);
     let (mut students, mut gradebook) = (Vec::new(), None);
     let mut shown = BTreeSet::<usize>::new();
@@ -71,7 +86,7 @@ pub(crate) fn decide(
             for doubt in review.open(entry.target(*row), review.doubts(roster, *row, entry)) {
                 by_doubt.entry(doubt).or_default().push(students.len());
             }
-            students.push(review.student(roster, *row, entry, is_complete));
+            students.push(review.student(roster, *row, entry));
             shown.extend(&entry.candidates);
         }
 
@@ -95,8 +110,11 @@ pub(crate) fn decide(
         } else if roster.is_some() {
             student.doubts.push(Reason::inspect("matches no row of the roster"));
         }
+        student.fallen_from = open_fall(&student, falls.get(&student.name));
         students.push(student);
     }
+    ties.baselines.update(&standings, &students, roster, class);
+    ties.baselines.marks.clone_from(&marks.text);
     let recipients = Recipients::of(class, &students, matched);
 
     let questions = Questions { class: &class.graded, students: &students, names: &names, marks };
@@ -119,7 +137,30 @@ pub(crate) fn decide(
         attention.extend(applied.problems.iter().map(|text| questions.of_mark(text, &Reason::inspect(text))));
         attention.extend(applied.unjudged.iter().map(|(error, all)| questions.of_times(error, all)));
     }
-    Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
+    Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked, standings })
+}
+
+/// Returns the grades that the last run's marks would give, if the marks have changed.
+fn with_old_marks(
+    class: &Class,
+    marks: &Marks,
+    roster: Option<&Roster>,
+    baselines: &Baselines,
+) -> Result<Option<Standings>> {
+    if baselines.marks == marks.text {
+        return Ok(None);
+    }
+
+    let old = Marks::parse(baselines.marks.clone())?;
+    let mut ties = Ties::default();
+    ties.baselines.marks.clone_from(&old.text);
+    Ok(Some(decide(&mut class.for_trial(), &old, roster, &mut ties, true)?.standings))
+}
+
+/// Returns the grade before a fall, unless the lower one is written without this flag.
+fn open_fall(student: &Student, fall: Option<&Fall>) -> Option<f64> {
+    fall.filter(|fall| student.points.is_none() || student.doubts.contains(&fall.reason()))
+        .map(|fall| fall.from)
 }
 
 /// Everything that is known about a marked class.
@@ -128,6 +169,8 @@ struct Review<'a> {
     marks: &'a Marks,
     applied: &'a Applied,
     rulings: &'a [Ruling],
+    falls: &'a BTreeMap<String, Fall>,
+    is_complete: bool,
     /// The doubts that reviews have answered.
     answered: BTreeMap<Target, BTreeSet<String>>,
 }
@@ -154,7 +197,10 @@ impl Review<'_> {
             for reason in reasons {
                 asked.entry(subject(&target)).or_default().insert(reason.stored());
                 // The others arise between two runs, so a review of unknown age is not about them.
-                if !reason.needs_grading() && reason.kept_grade().is_none() {
+                if !reason.needs_grading()
+                    && reason.kept_grade().is_none()
+                    && !matches!(reason, Reason::Fell { .. })
+                {
                     presumed.entry(subject(&target)).or_default().insert(reason.stored());
                 }
             }
@@ -164,11 +210,13 @@ impl Review<'_> {
             let subjects = Vec::from_iter(targets.iter().map(subject));
             let mut none = BTreeSet::new();
             let answers = ties.answers(name, &subjects, &presumed).unwrap_or(&mut none);
-            // If a question about a cell comes back, a person has changed the cell again.
+            // If a question about a cell comes back, a person has changed the cell again. The same goes for a fall.
             let is_asked = |doubt: &String| {
                 subjects.iter().filter_map(|it| asked.get(it)).any(|all| all.contains(doubt))
             };
-            answers.retain(|doubt| Stored::parse(doubt) != Stored::Cell || is_asked(doubt));
+            answers.retain(|doubt| {
+                !matches!(Stored::parse(doubt), Stored::Cell | Stored::Fell) || is_asked(doubt)
+            });
             for target in targets {
                 self.answered.entry(*target).or_default().extend(answers.iter().cloned());
             }
@@ -231,7 +279,8 @@ impl Review<'_> {
             return self.of_marks(Target::Submission(at)).collect();
         }
         let own = self.class.graded[at].concerns().into_iter().chain(self.of_marks(Target::Submission(at)));
-        own.chain(self.rulings[at].doubts.iter().cloned()).collect()
+        let fall = self.falls.get(&self.class.graded[at].name).map(Fall::reason);
+        own.chain(self.rulings[at].doubts.iter().cloned()).chain(fall).collect()
     }
 
     /// Returns the doubts about a student that are not those of the submission.
@@ -257,7 +306,17 @@ impl Review<'_> {
         }
 
         let doubts = doubts.into_iter().map(Reason::Inspect).chain(self.of_marks(Target::Absent(row)));
-        doubts.chain(self.kept_grades(roster, row, entry)).collect()
+        doubts.chain(self.kept_grades(roster, row, entry)).chain(self.fall(roster, row, entry)).collect()
+    }
+
+    /// Returns a student's fall, unless the question about the platform's grade covers it, or the submission may yet be graded.
+    fn fall(&self, roster: &Roster, row: usize, entry: &Entry) -> Option<Reason> {
+        let fall = self.falls.get(&falls::key(roster, row))?;
+        let is_known = self.is_complete || entry.submission.is_some();
+        let is_overwritten =
+            entry.submission.is_none() && self.overwrites(roster, row, roster.grade(row).as_deref());
+        (is_known && !is_overwritten && self.kept_grades(roster, row, entry).is_empty())
+            .then(|| fall.reason())
     }
 
     /// Compares an earlier submission of a team with the one that counts, which alone has got the marks that name the team.
@@ -289,10 +348,11 @@ impl Review<'_> {
         Student { name, submission, identity, points, time, deadline, doubts, ..Student::default() }
     }
 
-    fn student(&self, roster: &Roster, row: usize, entry: &Entry, is_complete: bool) -> Student {
+    fn student(&self, roster: &Roster, row: usize, entry: &Entry) -> Student {
         let mut student = entry.submission.map(|at| self.submission(at)).unwrap_or_default();
         (student.name, student.team) = (roster.student(row), entry.team.clone());
         student.row = Some(row);
+        student.is_late = roster.is_late(row, entry, &self.class.graded);
         student.computed = cents(self.points(row, entry) * roster.scale(self.class.points()));
         let doubts = self.open(entry.target(row), self.doubts(roster, row, entry));
         student.doubts.extend(doubts.into_iter().chain(entry.problem.clone().map(Reason::Inspect)));
@@ -301,8 +361,9 @@ impl Review<'_> {
             student.identity = entry.own.get(&at).map_or("a teammate's upload", String::as_str).to_owned();
         } else {
             student.doubts.extend(self.applied.misnamed(Target::Absent(row)));
-            student.doubts.extend((!is_complete).then(|| Reason::inspect("the grading is incomplete")));
-            student.is_absent = student.doubts.is_empty() && !roster.is_excused(row);
+            student.doubts.extend((!self.is_complete).then(|| Reason::inspect("the grading is incomplete")));
+            let is_certain = student.doubts.iter().all(|doubt| matches!(doubt, Reason::Fell { .. }));
+            student.is_absent = is_certain && !roster.is_excused(row);
             let awards = self.applied.awarded.get(&row);
             let is_free = roster.is_ungraded(row)
                 || roster.own_grade(row).is_some()
@@ -319,8 +380,25 @@ impl Review<'_> {
         if roster.is_excused(row) {
             (student.points, student.deadline) = (None, "excused in the roster".to_owned());
         }
+        student.fallen_from = open_fall(&student, self.falls.get(&falls::key(roster, row)));
         student
     }
+}
+
+/// Returns the roster without the platform's late penalties, and a line for each, if the marks say that it has some.
+pub(crate) fn undo_deductions(
+    class: &Class,
+    marks: &Marks,
+    roster: Option<&Roster>,
+) -> Option<(Roster, Vec<String>)> {
+    let roster = roster.filter(|_| marks.platform_deducts())?;
+
+    // The marks' problems are reported with the grades.
+    let mut graded = class.graded.clone();
+    marks.replace(&mut graded, &mut Applied::default());
+    let teams = marks.teams(&graded, &mut Applied::default());
+    let matches = roster.matches(&mut graded, &teams);
+    Some(roster.before_deductions(&matches, &graded))
 }
 
 /// Returns the extensions of each submission before it is graded, for choosing its commit.

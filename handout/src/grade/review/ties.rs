@@ -15,6 +15,7 @@ use crate::grade::intake::dates::Written;
 use crate::grade::marks::Marks;
 use crate::grade::marks::late::Time;
 use crate::grade::marks::names::{Names, Target};
+use crate::grade::review::falls::Baselines;
 use crate::grade::roster::{Entry, Matches, Roster};
 use crate::grade::store::grades::Graded;
 use crate::grade::store::stored;
@@ -26,7 +27,7 @@ const SCHEMA: u32 = 1;
 pub(crate) type Asked = BTreeMap<String, BTreeSet<String>>;
 
 /// See the module.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Ties {
     schema: u32,
     statements: BTreeMap<String, Tie>,
@@ -39,9 +40,11 @@ pub(crate) struct Ties {
     /// The rows and submissions that each name in the marks meant when it last fitted.
     #[serde(default)]
     pub(crate) meant: BTreeMap<String, BTreeSet<String>>,
+    #[serde(default)]
+    pub(crate) baselines: Baselines,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Tie {
     /// The number of times that the statement is made.
     count: usize,

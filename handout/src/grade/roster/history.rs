@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::table::number;
+
 /// The filled cells of the gradebook's column, by student. Equal numbers have equal texts.
 pub(super) type Cells = BTreeMap<String, String>;
 
@@ -24,6 +26,15 @@ pub(crate) struct History {
     /// The hashes of the cells of all exports. An empty cell in one that comes again was not emptied by a person.
     #[serde(default)]
     exports: BTreeSet<String>,
+    /// What the platform's late policy last made of each late student's grade.
+    #[serde(default)]
+    deductions: BTreeMap<String, Deduction>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Deduction {
+    imported: String,
+    exported: String,
 }
 
 fn hash(cells: &Cells) -> String {
@@ -73,6 +84,36 @@ impl History {
     /// Returns the last grade that the grader gave a student.
     pub(super) fn last(&self, student: &str) -> Option<&String> {
         self.books.last()?.get(student)
+    }
+
+    /// Returns the imported grade that a late student's lower one stands for. Only the first change after an import is taken for a
+    /// deduction, since a later one may be a person's. A cell that `is_own` shows a grade without any deduction.
+    pub(super) fn before_deduction(
+        &mut self,
+        student: &str,
+        exported: &String,
+        is_own: bool,
+    ) -> Option<String> {
+        let last = self.last(student)?;
+        let imported = match self.deductions.get(student) {
+            Some(known) if known.exported == *exported => &known.imported,
+            // An older grade that comes back after an import is a deduction that happens to equal it.
+            known if is_own && (known.is_none() || number(last) <= number(exported)) => exported,
+            Some(known) if known.imported == *last => return None,
+            _ if number(last) > number(exported) => last,
+            _ => return None,
+        };
+
+        let imported = imported.clone();
+        let deduction = Deduction { imported: imported.clone(), exported: exported.clone() };
+        self.deductions.insert(student.to_owned(), deduction);
+        if imported == *exported {
+            return None;
+        }
+
+        // Before the policy was declared, the cell was taken for a person's.
+        self.typed.retain(|other, typed| other != student || typed != exported);
+        Some(imported)
     }
 
     /// Adds the grades that were written over an export with these students.

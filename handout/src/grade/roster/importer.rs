@@ -48,16 +48,23 @@ impl Importer {
         }
     }
 
-    /// Restores what a spreadsheet has changed and the platform insists on.
-    pub(super) fn restore(self, table: &mut Table) {
-        let headings: &[&str] = match self {
+    /// Returns the headings that the platform insists on.
+    pub(super) fn own_headings(self) -> &'static [&'static str] {
+        match self {
             Self::Canvas => &CANVAS_STUDENT,
             Self::Moodle => &["Identifier", "Grade"],
             Self::Brightspace => &["OrgDefinedId", "Username", END_OF_LINE],
-            Self::Blackboard | Self::Unknown => return,
-        };
+            Self::Blackboard | Self::Unknown => &[],
+        }
+    }
+
+    /// Restores what a spreadsheet has changed and the platform insists on.
+    pub(super) fn restore(self, table: &mut Table) {
+        if matches!(self, Self::Blackboard | Self::Unknown) {
+            return;
+        }
         table.delimiter = b',';
-        for heading in headings {
+        for heading in self.own_headings() {
             if let Some(at) = table.column(heading) {
                 table.header[at] = (*heading).to_owned();
             }

@@ -37,7 +37,7 @@ pub(super) fn squeezed(text: &str) -> String {
 }
 
 impl Key {
-    fn normal(self, text: &str) -> String {
+    pub(super) fn normal(self, text: &str) -> String {
         match self {
             Self::Name | Self::CanvasTeam => squeezed(text),
             Self::Team | Self::Group => text.trim().nfc().collect(),
@@ -115,7 +115,7 @@ impl Hit {
 }
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Index {
     rows: BTreeMap<(Key, String), Rows>,
     keys: BTreeSet<Key>,

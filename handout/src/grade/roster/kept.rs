@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
+use super::added::Added;
 use super::column::{self, Column};
 use super::history::{Cells, History};
 use super::table::{Role, Table};
@@ -29,6 +30,8 @@ pub(super) struct Kept {
     pub(super) out_of: Option<f64>,
     #[serde(default)]
     pub(super) history: Option<History>,
+    #[serde(default)]
+    pub(super) added: Added,
 }
 
 impl Kept {
@@ -87,6 +90,9 @@ impl Roster {
                     "it is a workbook; save it as CSV"
                 );
                 kept.text = portable::decode(&bytes).into_owned();
+            }
+            if let Some(before) = &before {
+                kept.added = kept.added.after(&before.table, before.column, &Table::parse(&kept.text)?);
             }
             kept.out_of = options.out_of.or(kept.out_of);
             let roster = Self::new(kept, options.column.as_deref())?;

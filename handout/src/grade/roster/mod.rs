@@ -1,6 +1,8 @@
 //! The roster of a class, and the gradebook: the same table with one column filled, ready for import.
 
+mod added;
 mod column;
+mod deductions;
 mod history;
 mod identity;
 mod importer;
@@ -50,7 +52,7 @@ pub(crate) struct GradebookOptions {
 }
 
 /// See the module.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Roster {
     kept: Kept,
     table: Table,
@@ -73,6 +75,8 @@ pub(crate) struct Gradebook {
     pub(crate) column: String,
     /// The headings of the other columns that have a meaning.
     pub(crate) read: Vec<String>,
+    /// The headings of those that are taken from an earlier roster.
+    pub(crate) restored: Vec<String>,
     pub(crate) problems: Vec<String>,
     /// The rows that the platform would not import, with the reasons.
     pub(crate) skipped: BTreeMap<usize, &'static str>,
@@ -103,6 +107,7 @@ impl Roster {
     fn new(mut kept: Kept, named: Option<&str>) -> Result<Self> {
         ensure!(kept.out_of.is_none_or(|most| most > 0.0 && most.is_finite()), "`--out-of` must be above 0");
         let mut table = Table::parse(&kept.text)?;
+        kept.added.restore(&mut table);
         let (found, question) = match kept.choose_column(&table, named)? {
             Column::At(at) => (Some(at), None),
             Column::New(question) => (None, question),
@@ -130,9 +135,13 @@ impl Roster {
             own: Cells::new(),
             undone: Cells::new(),
         };
-        let Some(history) = &roster.kept.history else { return Ok(roster) };
-        let grades = roster.grades();
-        Ok(Self { own: history.own(&grades), undone: history.undone(&roster.shown(), &grades), ..roster })
+        Ok(roster.compared_with_history())
+    }
+
+    fn compared_with_history(self) -> Self {
+        let Some(history) = &self.kept.history else { return self };
+        let grades = self.grades();
+        Self { own: history.own(&grades), undone: history.undone(&self.shown(), &grades), ..self }
     }
 
     pub(crate) fn grade(&self, row: usize) -> Option<String> {
@@ -245,6 +254,17 @@ impl Roster {
     /// Returns the gradebook's points for one point of the tests.
     pub(crate) fn scale(&self, all: f64) -> f64 {
         self.kept.out_of.filter(|_| all > 0.0).map_or(1.0, |most| most / all)
+    }
+
+    /// Returns the grade that stands for full marks. Until `--out-of` is given, a maximum in the roster has a flag of its own.
+    pub(crate) fn maximum(&self, all: f64) -> f64 {
+        self.kept.out_of.map_or(all, |most| most.max(self.stated_maximum().unwrap_or(most)))
+    }
+
+    /// Returns a row's grade in the export as a share of the maximum.
+    pub(crate) fn exported_share(&self, row: usize, all: f64) -> Option<f64> {
+        let maximum = self.stated_maximum().unwrap_or(self.maximum(all));
+        Some(number(&self.grade(row)?)? / maximum).filter(|share| share.is_finite())
     }
 
     pub(crate) fn participant(&self, row: usize) -> Option<u64> {
@@ -381,6 +401,7 @@ impl Roster {
         let column =
             format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
         let csv = importer.file(table, self.column)?;
-        Ok(Gradebook { csv, column, read, problems, skipped, grades, history })
+        let restored = self.kept.added.headings.values().cloned().collect();
+        Ok(Gradebook { csv, column, read, restored, problems, skipped, grades, history })
     }
 }

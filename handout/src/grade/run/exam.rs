@@ -1,5 +1,6 @@
 //! The exam that all submissions are graded on: a clean handout, hidden tests, and the suites of both.
 
+use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
@@ -66,6 +67,14 @@ impl Exam {
         Ok(())
     }
 
+    /// Chooses the suites of a grading that is continued, unless it lacks one of them.
+    pub(crate) fn continue_with(&mut self, names: &[String]) -> Result<()> {
+        if let Ok(suites) = chosen(manifest::suites(&self.with_hidden(&self.tree))?, names) {
+            self.suites = suites;
+        }
+        Ok(())
+    }
+
     /// Returns the handout as uploads are compared with it.
     pub(crate) fn course(&self) -> Result<Course> {
         let graded =
@@ -124,6 +133,16 @@ impl Exam {
         tree.0.extend(self.hidden.iter().flat_map(|hidden| hidden.0.clone()));
         tree
     }
+}
+
+/// Returns a warning for a grading without `--suites`, if several labs count in it.
+pub(crate) fn several_labs(suites: &[Suite]) -> Option<String> {
+    let counted = || suites.iter().filter(|suite| !suite.is_optional);
+    let labs = BTreeSet::from_iter(counted().filter_map(|suite| lab_of(&suite.folder)));
+    let names = Vec::from_iter(counted().map(|suite| suite.name.as_str())).join(",");
+
+    (labs.len() > 1)
+        .then(|| format!("{} labs count toward this one grade; `--suites` chooses among {names}", labs.len()))
 }
 
 /// Reads a handout, if all its files are as they were made.

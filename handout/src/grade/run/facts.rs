@@ -5,16 +5,17 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use jiff::Zoned;
 
+use crate::console::listed;
 use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::late;
 use crate::grade::marks::{self, Marks};
 use crate::grade::options::Options;
 use crate::grade::review::students;
 use crate::grade::roster::Roster;
-use crate::grade::run::exam::Exam;
+use crate::grade::run::exam::{self, Exam};
 use crate::grade::store::class::Class;
 use crate::grade::store::earlier::Earlier;
-use crate::grade::store::grades::Graded;
+use crate::grade::store::grades::{Graded, Grading};
 use crate::grade::store::log;
 use crate::parallel;
 
@@ -26,6 +27,8 @@ pub(crate) struct Facts<'a> {
     pub(crate) marks: Marks,
     pub(crate) roster: Option<Roster>,
     pub(crate) deadline: Option<Zoned>,
+    /// The grading that the folder has already.
+    resumed: Option<Grading>,
 }
 
 impl<'a> Facts<'a> {
@@ -50,7 +53,7 @@ impl<'a> Facts<'a> {
             (None, Some(text)) => Some(text.parse().context("the earlier grading's `--deadline`")?),
             (None, None) => None,
         };
-        let facts = Self { options, earlier, marks, roster: None, deadline };
+        let facts = Self { options, earlier, marks, roster: None, deadline, resumed };
         Ok(Self { roster: Roster::read(&options.outcome.gradebook, &facts.folders())?, ..facts })
     }
 
@@ -66,11 +69,30 @@ impl<'a> Facts<'a> {
     pub(crate) fn exam(&self) -> Result<Exam> {
         let mut exam = Exam::read(self.options)?;
 
+        let continues = self.options.since.is_none() && !self.options.is_partial();
+        if let Some(resumed) = self.resumed.as_ref().filter(|_| continues) {
+            exam.continue_with(&Vec::from_iter(resumed.suites.keys().cloned()))?;
+        }
+
         // A regrade of some tests needs the others too, for new uploads.
         if let Some(earlier) = self.completing() {
             exam.include(|suite| earlier.grading.suites.contains_key(suite))?;
         }
         Ok(exam)
+    }
+
+    /// Returns a warning if suites count that the options have not chosen.
+    pub(crate) fn unchosen_suites(&self, exam: &Exam) -> Option<String> {
+        let chosen = &self.options.suites;
+        if chosen.is_empty() {
+            return exam::several_labs(&exam.suites);
+        }
+
+        let earlier = self.completing().filter(|_| self.options.since.is_some())?;
+        let others = listed(earlier.grading.suites.keys().filter(|suite| !chosen.contains(suite)));
+        (!others.is_empty()).then(|| {
+            format!("the earlier results of {others} count too; to leave them out, grade without `--since`")
+        })
     }
 
     /// Returns the earlier grading, if only some of its tests are graded again.

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::console::note;
+use crate::console::{listed, note};
 use crate::grade::intake::{Content, Course, Intake, Submission};
 use crate::grade::marks::versions;
 use crate::grade::report::publish;
@@ -35,7 +35,7 @@ pub(crate) struct Pending<'a> {
     /// These and, in a regrade, the other tests of the handout.
     available: Grading,
     /// The tests that count for the class.
-    counted: Grading,
+    pub(crate) counted: Grading,
     log: Mutex<Log>,
 }
 
@@ -89,11 +89,28 @@ impl<'a> Pending<'a> {
         downloads.reconcile(&mut log, intake, &options.out)
     }
 
+    /// Returns whether the log has a newer upload, which stays. `regrade` may choose an older one.
+    fn is_outdated(&self, submission: &Submission) -> bool {
+        let is_newer = |logged: &Graded| submission.origin.is_superseded_by(&logged.origin);
+        !self.facts.options.only_adds && locked(&self.log).get(&submission.name).is_some_and(is_newer)
+    }
+
+    /// Returns a warning if some of these submissions are outdated.
+    pub(crate) fn outdated(&self, submissions: &[Submission]) -> Option<String> {
+        let names = listed(submissions.iter().filter(|one| self.is_outdated(one)).map(|one| &one.name));
+        (!names.is_empty()).then(|| {
+            format!("this download has older uploads than the graded ones, which still count: {names}")
+        })
+    }
+
     /// Copies the results of those who are not graded again from the earlier grading.
     fn carry_over(&self, earlier: &Earlier, intake: &Intake, log: &mut Log) -> Result<()> {
         let Facts { options, marks, .. } = self.facts;
         for (name, old) in &earlier.graded {
-            let is_given = |one: &Submission| one.name == *name || one.origin.uploads.contains(name);
+            let is_given = |one: &Submission| {
+                (one.name == *name || one.origin.uploads.contains(name))
+                    && !one.origin.is_superseded_by(&old.origin)
+            };
             let is_dropped = marks.settles(&questions::only_earlier(name));
             let is_elsewhere = options.shard.is_some_and(|shard| !shard.has(name));
             if intake.submissions.iter().any(is_given) || is_dropped || is_elsewhere {
@@ -148,7 +165,8 @@ impl<'a> Pending<'a> {
         run: impl Fn(usize, Task<'_>) -> Result<Graded> + Sync,
     ) -> Result<BTreeMap<String, String>> {
         let failures = Mutex::new(BTreeMap::new());
-        let mut round = Vec::from_iter(submissions.iter().map(|one| (one, None)));
+        let submissions = Vec::from_iter(submissions.iter().filter(|one| !self.is_outdated(one)));
+        let mut round = Vec::from_iter(submissions.iter().map(|one| (*one, None)));
         while !round.is_empty() {
             in_jobs(round, jobs, |job, (submission, version)| {
                 let result = match version {
@@ -166,7 +184,7 @@ impl<'a> Pending<'a> {
             let decided = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?;
             let wanted = decided.marks.wanted;
             let others = submissions.iter().filter(|one| !locked(&failures).contains_key(&one.name));
-            round = others.filter_map(|one| Some((one, Some(*wanted.get(&one.name)?)))).collect();
+            round = others.filter_map(|one| Some((*one, Some(*wanted.get(&one.name)?)))).collect();
         }
         Ok(locked(&failures).clone())
     }

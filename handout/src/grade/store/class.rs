@@ -51,6 +51,11 @@ impl Class {
         Ok(earlier)
     }
 
+    /// Returns a copy to try other marks on.
+    pub(crate) fn for_trial(&self) -> Self {
+        Self { grading: self.grading.clone(), graded: self.graded.clone(), earlier: None }
+    }
+
     /// Returns the tests with their suites, in the order in which they run.
     pub(crate) fn tests(&self) -> Vec<(&str, &Worth)> {
         self.grading

@@ -303,6 +303,16 @@ impl Grading {
         total(tests.map(|worth| worth.points))
     }
 
+    /// Returns each suite with its share of the grade, in words.
+    pub(crate) fn shares(&self) -> String {
+        let all = (self.points_in(false) + self.points_in(true)).max(f64::MIN_POSITIVE);
+        let each = self.suites.iter().map(|(suite, tests)| {
+            let points = total(tests.iter().map(|worth| worth.points));
+            format!("{suite} {:.0}% ({points} points)", points / all * 100.0)
+        });
+        Vec::from_iter(each).join(", ")
+    }
+
     pub(crate) fn points_of(&self, suite: &str, test: &str) -> Option<f64> {
         self.suites.get(suite)?.iter().find(|worth| worth.test == test).map(|worth| worth.points)
     }

@@ -86,8 +86,11 @@ impl Log {
             }
             let (first, before) = parse(&path, old)?;
             if let Some(what) = grading.differences(&first).next() {
+                // `--since` would keep the results of a suite that is no longer wanted.
+                let keeps_suites = first.suites.keys().all(|suite| grading.suites.contains_key(suite));
+                let since = if keeps_suites { ", and this one with `--since`" } else { "" };
                 bail!(
-                    "cannot continue `{}`: {what}; repeat the options of its first run. To change them, give another folder with `--out`, and this one with `--since`",
+                    "cannot continue `{}`: {what}; repeat the options of its first run. To change them, give another folder with `--out`{since}",
                     path.display()
                 );
             }

@@ -38,7 +38,8 @@ fn a_grade_of_an_older_gradebook_is_replaced_only_if_that_was_imported() {
         out.mark().gives("15 25", "");
         out.roster = export("20", b);
         out.mark().gives(points, reason);
-        out.paste().gives("15 25", "");
+        out.paste().changes(&[]);
+        out.accept().gives("15 25", "");
     }
 }
 
@@ -48,7 +49,8 @@ fn the_graders_own_grade_does_not_outlast_its_submission() {
     out.grade(&[("a.zip", 40)]).gives("40 40", "");
     out.roster = "id,team,Grade\na,Red,40\nb,Blue,40".to_owned();
     out.mark().gives("40 ?", "an earlier run's 40");
-    assert_eq!(out.paste().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
+    out.paste().changes(&[]);
+    assert_eq!(out.accept().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
 }
 
 #[test]
@@ -104,14 +106,6 @@ fn a_kept_scale_ends_when_the_maximum_changes() {
     out.options.pop();
     out.roster = out.roster.replace("100", "200");
     out.mark().gives("20", "`--out-of 200` scales them");
-}
-
-#[test]
-fn the_points_that_a_missing_column_costs_are_printed() {
-    let mut out = Folder::new("id,team\na,Red\nb,Red", "");
-    out.grade(&[("a.zip", 40)]);
-    out.roster = "id\na\nb".to_owned();
-    out.mark().changes(&["b: 40 → 0"]);
 }
 
 #[test]

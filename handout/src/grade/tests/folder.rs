@@ -58,6 +58,7 @@ fn run(task: Task<'_>, fixes: u8) -> Graded {
         origin: content.origin.clone(),
         knows_versions: content.origin.has_history(),
         doubts: content.doubts.clone(),
+        notes: content.notes.clone(),
         suites: vec![SuiteGrade { suite: "part2".to_owned(), problem: None, tests }],
         ..Graded::new(name, content.tree.hash())
     }
@@ -173,7 +174,11 @@ impl Folder {
     /// Grades one student again, as `regrade` does, perhaps on a new upload with some points.
     pub(super) fn again(&mut self, student: &str, upload: Option<u8>) -> anyhow::Result<&Self> {
         let mail = upload.map(|points| download(&[("fixed.zip", points)]));
-        let submissions = Vec::from_iter(mail.iter().map(|mail| mail.path().join("fixed.zip")));
+        self.again_with(student, mail.as_ref().map(|mail| mail.path().join("fixed.zip")))
+    }
+
+    pub(super) fn again_with(&mut self, student: &str, upload: Option<PathBuf>) -> anyhow::Result<&Self> {
+        let submissions = Vec::from_iter(upload);
         let options = Options { submissions, since: None, ..self.prepare() };
         let facts = Facts::read(&options)?;
         let work = regrade::choose(&facts, &COURSE, student)?.unwrap();
@@ -217,6 +222,16 @@ impl Folder {
     pub(super) fn uncomment(&mut self) -> &Self {
         for (_, table) in self.attention.iter().filter_map(|one| one.answer.split_once("if uncommented:")) {
             self.marks += &format!("#{}", table.replace("\n# ", "\n"));
+        }
+        self.mark()
+    }
+
+    /// Applies the lines that are commented out because they accept a lower grade.
+    pub(super) fn accept(&mut self) -> &Self {
+        let answers = self.attention.iter().filter(|one| one.answer.starts_with("# Uncomment this only"));
+        let lines = answers.flat_map(|one| one.answer.lines().take_while(|line| !line.starts_with("# Or")));
+        for line in lines.filter(|line| line.starts_with("# [") || line.contains(" = ")) {
+            self.marks += &format!("\n{}\n", &line[2..]);
         }
         self.mark()
     }

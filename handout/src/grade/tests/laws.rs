@@ -53,3 +53,9 @@ pub(super) fn changes_are_printed(out: &Path, [old, exported, new]: [&[String]; 
     }
     assert_eq!(explained, printed.len(), "{printed:?}");
 }
+
+/// Returns whether a printed change lowers a grade.
+pub(super) fn is_fall(line: &str) -> bool {
+    let (old, new) = line.rsplit_once(": ").unwrap().1.split_once(" → ").unwrap();
+    new.parse::<f64>().ok() < old.parse().ok()
+}

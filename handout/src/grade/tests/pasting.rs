@@ -74,8 +74,8 @@ fn a_team_keeps_the_upload_of_a_member_who_leaves() {
     let mut out = Folder::new("login,team\nada,Red\nbo,Red\ncy,Red", "");
     out.grade(&[(&upload("bo", 10), 20), (&upload("ada", 12), 40)]).gives("40 40 40", "");
     out.roster = out.roster.replace("ada,Red\n", "");
-    out.mark().gives("20 20 40?", "not in the roster").changes(&["bo: 40 → 20", "cy: 40 → 20"]);
-    out.paste().gives("20 20 40?", "not in the roster");
+    out.mark().gives("20? 20? 40?", "not in the roster").changes(&["bo: 40 → 20", "cy: 40 → 20"]);
+    out.paste().gives("20? 20? 40?", "not in the roster");
     out.marks += "[[team]]\nsubmission = 'ada'\nmembers = ['bo', 'cy']\n";
     out.mark().gives("40 40 20?", "it counts for no student");
     out.paste().gives("40 40 ", "");

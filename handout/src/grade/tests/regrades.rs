@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use super::folder::{CANVAS, Folder, LATE, download};
+use super::folder::{CANVAS, Folder, LATE, download, work};
 use super::repositories::clones;
-use crate::grade::intake::tests::COURSE;
+use crate::grade::intake::tests::{COURSE, folder, zip};
 use crate::grade::options::Options;
 use crate::grade::run::facts::Facts;
 use crate::grade::{merge, regrade};
@@ -112,7 +112,7 @@ fn since_keeps_the_results_of_the_others_and_applies_their_marks_once() {
 
     old.regrade().grade_path(uploads.path()).gives("32? 21", "its download no longer has it");
     old.marks = "[[reviewed]]\nreasons = ['only the earlier grading has a;']".to_owned();
-    old.regrade().grade_path(uploads.path()).gives("0 21", "");
+    old.regrade().grade_path(uploads.path()).gives("0? 21", "fell from 32 to 0");
 }
 
 #[test]
@@ -196,4 +196,41 @@ fn accepting_old_results_once_does_not_hide_the_next_fix_of_a_test() {
     new.grade(&UPLOADS[..1]);
     new.paste().gives("40 20 0", "");
     new.regrade().grade(&UPLOADS[..1]).gives("40 20 0", "on the earlier tests");
+}
+
+#[test]
+fn a_mailed_part_of_a_lab_is_laid_over_the_upload() {
+    let file = |name: &str| vec![(name.to_owned(), b"// 35".to_vec())];
+    let packed = |name| vec![("fix.zip".to_owned(), zip(&file(name)))];
+    for (files, points) in [
+        (file("tally.rs"), "40 35 0"),
+        (file("server.rs"), "40 20 0"),
+        (packed("tally.rs"), "40 35 0"),
+        (packed("labs/echo/src/server.rs"), "40 20 0"),
+    ] {
+        let mail = folder(&files);
+        let mut out = class("");
+        for _ in 0..2 {
+            out.again_with("bob", Some(mail.path().join(&files[0].0))).unwrap().gives(points, "");
+        }
+        assert_eq!(out.marks.matches("[[replace]]").count(), 1);
+        assert!(out.read("submissions/b_2/feedback.txt").contains("taken from the earlier upload"));
+    }
+}
+
+#[test]
+fn another_students_upload_is_refused_but_a_teammates_is_not() {
+    let uploads = folder(&[("ada/submission.zip".to_owned(), work(40)), ("bob.zip".to_owned(), work(20))]);
+    let mut out = Folder::new("login,team\nada,\nbob,Red\ncy,Red\ndee,", "");
+    out.grade_path(uploads.path());
+
+    for (student, upload) in
+        [("bob", "ada"), ("bob", "ada/submission.zip"), ("ada", "bob.zip"), ("dee", "bob.zip")]
+    {
+        let error = out.again_with(student, Some(uploads.path().join(upload))).err().unwrap();
+        assert!(error.to_string().contains("seems to be the upload of"), "{upload}: {error}");
+    }
+
+    let mail = download(&[("cy.zip", 30)]);
+    out.again_with("bob", Some(mail.path().join("cy.zip"))).unwrap().gives("40 30 30 0", "");
 }

@@ -14,6 +14,8 @@ work() { printf "// $2" | tee labs/echo/src/{server,tally}.rs; git add .; on "$1
 mkdir -p ada/labs/echo/src; cd ada; git init -b main; work 01 10
 "#;
 
+pub(super) const NO_LATE_WORK: &str = "[[reviewed]]\nreasons = ['the late policy can never apply']\n";
+
 pub(super) fn clones(script: &str) -> tempfile::TempDir {
     let clones = tempfile::tempdir().unwrap();
     let output = Command::new("bash")
@@ -27,7 +29,8 @@ pub(super) fn clones(script: &str) -> tempfile::TempDir {
 }
 
 fn graded(script: &str, last_day: u8, roster: &str) -> Folder {
-    let mut out = Folder::new(roster, LATE).with(&format!("--deadline=2026-02-{last_day} 18:00"));
+    let mut out = Folder::new(roster, format!("{LATE}{NO_LATE_WORK}"))
+        .with(&format!("--deadline=2026-02-{last_day} 18:00"));
     out.grade_path(clones(script).path());
     out
 }

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::folder::{CANVAS, Folder, LATE, download};
-use super::repositories::clones;
+use super::repositories::{NO_LATE_WORK, clones};
 use super::sources::gradescope;
 use crate::grade::merge;
 use crate::grade::run::facts::Facts;
@@ -52,7 +52,8 @@ fn punctual_work_that_only_an_older_download_had_is_remembered() {
 fn a_review_answers_only_the_questions_that_were_asked() {
     let clones = clones("git switch -c side; work 05 20; git switch main; work 11 40");
     for is_marked_between in [true, false] {
-        let mut out = Folder::new("login\nada", LATE).with("--deadline=2026-02-10 18:00");
+        let mut out =
+            Folder::new("login\nada", format!("{LATE}{NO_LATE_WORK}")).with("--deadline=2026-02-10 18:00");
         out.grade_path(clones.path()).gives("10?", "another branch");
         out.marks += "[[reviewed]]\nsubmissions = ['ada']\n";
         if is_marked_between {
@@ -196,10 +197,12 @@ fn a_submission_that_leaves_its_download_is_listed_unless_it_was_renamed() {
     let path = |name| uploads.path().join(name);
     out.grade_path(uploads.path());
     fs::rename(path("b.zip"), path("c.zip")).unwrap();
-    out.grade_path(uploads.path()).gives("30 0 30", "");
+    out.grade_path(uploads.path()).gives("30 0? 30", "b: the computed grade fell");
+    out.accept().gives("30 0 30", "");
     fs::remove_file(path("a.zip")).unwrap();
     out.grade_path(uploads.path());
-    out.mark().gives("0 0 30", "a is no longer among the submissions, so its 30 points");
+    out.mark().gives("0? 0 30", "a is no longer among the submissions, so its 30 points");
+    out.accept();
     out.paste().gives("0 0 30", "");
 }
 
@@ -365,7 +368,7 @@ fn the_points_that_a_change_of_submitters_costs_are_printed() {
         fs::write(&metadata, fs::read_to_string(&metadata).unwrap().replace("-11 ", day)).unwrap();
         out.grade_path(path);
     }
-    out.gives("18 0", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
+    out.gives("18 0?", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
 }
 
 #[test]

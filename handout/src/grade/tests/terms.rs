@@ -74,6 +74,7 @@ impl Instructor {
         self.out.marks += &overwrites;
         for line in &self.out.mark().printed {
             let (_, new) = line.split_once(" → ").unwrap();
+            assert!(!laws::is_fall(line), "{line}");
             assert!(overwrites.contains(&format!("now {new}.\n")), "{line}\n{overwrites}");
         }
 
@@ -91,7 +92,8 @@ impl Instructor {
             }
 
             let printed = &self.out.mark().printed;
-            let is_allowed = |line: &String| allowed.iter().any(|change| line.ends_with(change));
+            let is_allowed =
+                |line: &String| allowed.iter().any(|change| line.ends_with(change)) && !laws::is_fall(line);
             assert!(printed.iter().all(is_allowed), "{effect}: {printed:?}");
         }
     }

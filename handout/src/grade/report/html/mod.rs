@@ -86,7 +86,8 @@ fn conditions(class: &Class) -> Vec<String> {
         format!("Graded again: {tests}. All other results are those of handout {version} ({hash:.12})")
     });
     let differences = class.differences().map(|other| format!("Since the earlier grading, {other}"));
-    [first].into_iter().chain(regraded).chain(differences).collect()
+    let shares = format!("Suites that count: {}", grading.shares());
+    [first, shares].into_iter().chain(regraded).chain(differences).collect()
 }
 
 /// Draws the distribution of points, in ten bars.

@@ -1,0 +1,116 @@
+//! Keeps the columns that staff have added to a roster, such as `team`, and restores them in an export that lacks them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::column;
+use super::importer::Importer;
+use super::index::{Index, Key};
+use super::table::{Role, Table, folded};
+
+/// The columns that earlier rosters had and the current export lacks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Added {
+    /// The headings by position. The order matters, since a student's first ID is their key in later runs.
+    pub(super) headings: BTreeMap<usize, String>,
+    /// These include students whom the export lacks, since it may cover only one section.
+    students: Vec<Record>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Record {
+    name: Option<String>,
+    /// Both by [`folded`] heading.
+    ids: BTreeMap<String, String>,
+    cells: BTreeMap<String, String>,
+}
+
+impl Added {
+    /// Returns the columns that a `new` export lacks. The `old` roster has this value restored, and its grades in the column `points`.
+    pub(super) fn after(&self, old: &Table, points: usize, new: &Table) -> Self {
+        let lost = (0..old.header.len()).filter(|at| *at != points && is_added(old, *at, new));
+        let headings = BTreeMap::from_iter(lost.map(|at| (at, old.header[at].clone())));
+
+        let record = |row: usize| {
+            let cells = headings.iter().map(|(at, heading)| (folded(heading), old.rows[row][*at].clone()));
+            Record { name: old.name(row), ids: ids(old, row), cells: cells.collect() }
+        };
+        let mut students = Vec::from_iter(old.students().map(record));
+
+        let index = Index::new(old);
+        students.extend(self.students.iter().filter(|one| one.row(old, &index).is_none()).cloned());
+        Self { headings, students }
+    }
+
+    /// Inserts the columns into an export. A student who is new in it gets empty cells.
+    pub(super) fn restore(&self, table: &mut Table) {
+        let index = Index::new(table);
+        let mut records = BTreeMap::new();
+        for record in self.students.iter().rev() {
+            records.extend(record.row(table, &index).map(|row| (row, record)));
+        }
+
+        for (at, heading) in &self.headings {
+            let at = table.header.len().min(*at);
+            let role = match Role::of(heading) {
+                Role::Status | Role::Modified => Role::Other,
+                role => role,
+            };
+            table.header.insert(at, heading.clone());
+            table.roles.insert(at, role);
+            for (row, cells) in table.rows.iter_mut().enumerate() {
+                let cell = records.get(&row).and_then(|record| record.cells.get(&folded(heading)));
+                cells.insert(at, cell.cloned().unwrap_or_default());
+            }
+        }
+    }
+}
+
+impl Record {
+    /// Finds the student by an ID under the same heading. Any other ID, or else the name, counts only where there is no such column,
+    /// since a number from another system or a name may be somebody else's.
+    fn row(&self, table: &Table, index: &Index) -> Option<usize> {
+        let only = |rows: Vec<usize>| (rows.len() == 1).then(|| rows[0]);
+
+        let by_heading = self.ids.iter().find_map(|(heading, id)| {
+            let rows = index.get(Key::Id, id)?.rows.into_iter();
+            only(rows.filter(|row| ids(table, *row).get(heading) == Some(id)).collect())
+        });
+        let by_any = |text: &String| {
+            let row = only(Vec::from_iter(index.student(text)?.rows))?;
+            let is_contradicted = ids(table, row).keys().any(|heading| self.ids.contains_key(heading));
+            (!is_contradicted).then_some(row)
+        };
+        by_heading.or_else(|| self.ids.values().chain(&self.name).find_map(by_any))
+    }
+}
+
+fn ids(table: &Table, row: usize) -> BTreeMap<String, String> {
+    let columns = (0..table.header.len()).filter(|at| table.roles[*at] == Role::Id);
+    let filled = columns.filter(|at| !column::is_blank(&table.rows[row][*at]));
+    filled.map(|at| (folded(&table.header[at]), Key::Id.normal(&table.rows[row][at]))).collect()
+}
+
+/// Returns whether a column of the old roster is the staff's, and has no counterpart in the new one.
+fn is_added(old: &Table, at: usize, new: &Table) -> bool {
+    let heading = &old.header[at];
+    let importer = Importer::of(old);
+    if new.column(heading).is_some() || importer.own_headings().contains(&heading.as_str()) {
+        return false;
+    }
+
+    match old.roles[at] {
+        Role::Id => true,
+        Role::Name | Role::FirstName | Role::LastName => new.students().all(|row| new.name(row).is_none()),
+        role @ (Role::Team | Role::Group | Role::Submitted | Role::DaysLate | Role::Lateness) => {
+            !new.roles.contains(&role)
+        }
+        // Elsewhere the import might store an outdated grade or note.
+        Role::Other => {
+            let is_harmless = matches!(importer, Importer::Moodle | Importer::Unknown);
+            is_harmless && importer == Importer::of(new) && column::assignment(heading).is_none()
+        }
+        Role::Status | Role::Modified | Role::Grade | Role::Maximum => false,
+    }
+}

@@ -1,0 +1,38 @@
+//! Recognizes the platform's own late penalties in an export. Canvas imports a grade before its deduction, and exports it after.
+
+use super::table::number;
+use super::{Entry, Matches, Roster};
+use crate::console::listed;
+use crate::grade::marks::late::Time;
+use crate::grade::store::grades::Graded;
+
+impl Roster {
+    /// Returns whether the platform calls a student's submission late.
+    pub(crate) fn is_late(&self, row: usize, entry: &Entry, class: &[Graded]) -> bool {
+        entry.candidates.iter().any(|at| class[*at].origin.late)
+            || self.times(row).iter().any(|clue| matches!(clue.value, Time::Delay(..)))
+    }
+
+    /// Returns the roster with the grades that were imported for late students, and a line for each deduction that this undoes.
+    pub(crate) fn before_deductions(&self, matches: &Matches, class: &[Graded]) -> (Self, Vec<String>) {
+        let mut roster = self.clone();
+        let mut lines = Vec::new();
+
+        for (row, _) in matches.entries.iter().filter(|(row, entry)| self.is_late(**row, entry, class)) {
+            let Some((history, exported)) = roster.kept.history.as_mut().zip(self.grade(*row)) else {
+                continue;
+            };
+            // Staff give 0 for other reasons, too.
+            if number(&exported).is_none_or(|points| points <= 0.0) {
+                continue;
+            }
+
+            let is_own = self.own_grade(*row).is_some();
+            if let Some(imported) = history.before_deduction(&self.key(*row), &exported, is_own) {
+                lines.push(format!("{}: {exported} instead of {imported}", listed([self.student(*row)])));
+                roster.table.rows[*row][self.column] = imported;
+            }
+        }
+        (roster.compared_with_history(), lines)
+    }
+}

@@ -1,0 +1,85 @@
+//! Late policies that the grader does not apply: the platform's, and one that `--deadline` rules out.
+
+use super::folder::{CANVAS, Folder, LATE};
+use super::repositories::clones;
+
+const BY_PLATFORM: &str = "[late]\nby_platform = true\n";
+
+fn export(late: &str, punctual: &str) -> String {
+    format!("{CANVAS},Lab (7)\nA,1,a,X,{late}\nB,2,b,X,{punctual}")
+}
+
+fn class(marks: &str) -> Folder {
+    let mut out = Folder::new(export("", ""), marks);
+    out.grade(&[("a_LATE_1_5_a.zip", 30), ("b_2_6_a.zip", 30)]).gives("30 30", "");
+    out
+}
+
+#[test]
+fn the_platforms_penalty_freezes_no_grade() {
+    let mut out = class(BY_PLATFORM);
+    for (exported, old, new) in
+        [("26.00", 30, 40), ("36", 40, 20), ("16", 20, 24), ("20", 24, 35), ("35", 35, 38)]
+    {
+        out.roster = export(exported, "30");
+        out.mark().gives(&format!("{old} 30"), "").changes(&[]);
+        out.again("a", Some(new)).unwrap().changes(&[&format!("A: {old} → {new}")]);
+        out.mark().gives(&format!("{new} 30"), "").changes(&[]);
+    }
+
+    let feedback = out.read("submissions/a_1/feedback.txt");
+    assert!(feedback.starts_with("a_1: 38 of 40") && feedback.contains("before the platform's late penalty"));
+}
+
+#[test]
+fn grades_that_a_person_gave_still_stay() {
+    for exports in [&["0"][..], &["33"], &["26", "10"], &["26", "28"], &["30", "26"]] {
+        let mut out = class(BY_PLATFORM);
+        for late in exports {
+            out.roster = export(late, "25");
+            out.mark();
+        }
+        let book = out.mark().gives("? ?", "changed on the platform").last_column("gradebook.csv");
+        assert_eq!(book, [exports[exports.len() - 1], "25"]);
+    }
+}
+
+#[test]
+fn the_setting_is_offered_and_works_afterwards() {
+    let mut out = class("");
+    out.roster = export("26", "30");
+    assert!(out.mark().attention[0].answer.contains("# by_platform = true"));
+    out.paste().gives("? 30", "its 26 stays");
+
+    out.again("a", Some(40)).unwrap();
+    out.marks += BY_PLATFORM;
+    out.mark().gives("40 30", "");
+    out.mark().gives("40 30", "");
+}
+
+#[test]
+fn the_setting_excludes_the_graders_policy() {
+    for (more, error) in
+        [("percent = 10", "twice"), ("[[extension]]\nsubmissions = ['a']", "on the platform")]
+    {
+        let mut out = class(BY_PLATFORM);
+        out.marks += more;
+        out.mark().gives("30 30", error);
+    }
+}
+
+#[test]
+fn a_policy_that_no_commit_can_meet_is_flagged() {
+    let clones = clones("work 09 30; work 11 40");
+    let with_grace = format!("{LATE}grace_minutes = 30\n");
+    for (marks, deadline, points, reason) in [
+        (LATE, "10 18:00", "30", "can never apply"),
+        (&with_grace, "10 18:30", "30", "can never apply"),
+        (LATE, "12 18:00", "36", ""),
+        (&LATE.replace("percent_per_day = 10", ""), "10 18:00", "30", ""),
+    ] {
+        let mut out = Folder::new("login\nada", marks).with(&format!("--deadline=2026-02-{deadline}"));
+        out.grade_path(clones.path()).gives(points, reason);
+        out.paste().gives(points, reason);
+    }
+}
