@@ -154,7 +154,7 @@ pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
     let roster = Roster::read(&outcome.gradebook, &[out])?;
     if Marks::read(out)?.is_none() {
         let path = marks::append("", out)?;
-        say(format!("wrote {}: fill it in, and run the same again", path.display()));
+        say(format!("wrote {}; if you add decisions to it, run `mark` again", path.display()));
     }
     let published = publish(out, roster.as_ref())?;
     if published.is_withheld {

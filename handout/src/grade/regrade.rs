@@ -84,7 +84,14 @@ pub(super) fn choose(facts: &Facts<'_>, course: &Course, student: &str) -> Resul
         let record = counted.with_context(|| format!("no submission counts for this student; {advice}"))?;
         sources::unchanged(record, out, course).context(advice)?
     } else {
-        intake::single(upload, course)?.submissions[0].read(course).context("the upload cannot be graded")?
+        let mailed = &intake::single(upload, course)?.submissions[0];
+        // Only the earlier upload shows where a module belongs that the student has added.
+        let as_correction =
+            |error| match counted.and_then(|record| sources::unchanged(record, out, course).ok()) {
+                Some(earlier) => mailed.read_over(&earlier.tree.taken, course),
+                None => Err(error),
+            };
+        mailed.read(course).or_else(as_correction).context("the upload cannot be graded")?
     };
     let hash = content.tree.hash();
     if let Some(record) = counted.filter(|record| record.hash == hash) {

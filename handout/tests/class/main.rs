@@ -81,7 +81,7 @@ fn a_small_class_gets_what_it_earns() {
         (output.status.code(), text(&output))
     };
     let (code, printed) = mark();
-    assert!(code == Some(0) && printed.contains("fill it in, and run the same again"), "{printed}");
+    assert!(code == Some(0) && printed.contains("run `mark` again"), "{printed}");
     let file = class.path("out/marks.toml");
     let begin = fs::read_to_string(&file).unwrap();
     let about = "# 1 submission failed echo t02_run_echo and 1 other test: exited (see leaves-early)\n# [[comment]]\n# cluster = ";

@@ -106,7 +106,10 @@ impl Origin {
     /// the one that the student or the staff have selected.
     pub(crate) fn is_superseded_by(&self, other: &Self) -> bool {
         let numbers = self.attachment.zip(other.attachment);
-        numbers.is_some_and(|(own, others)| own < others) && (other.late || !self.late)
+        // Staff may have deleted a stray file from the download.
+        let is_part = self.uploads.len() < other.uploads.len()
+            && self.uploads.iter().all(|it| other.uploads.contains(it));
+        numbers.is_some_and(|(own, others)| own < others) && !is_part && (other.late || !self.late)
     }
 
     /// Returns whether the download may have earlier work too.

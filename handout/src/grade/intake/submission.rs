@@ -149,8 +149,8 @@ impl Submission {
 
     /// Reads it as a correction of some `earlier` files.
     pub(crate) fn read_over(&self, earlier: &Files, course: &Course) -> Result<Content> {
-        let (mut project, origin) = self.project(course);
-        if !earlier.is_empty() {
+        let (mut project, origin) = self.placed_like(earlier, course).project(course);
+        if !earlier.is_empty() && !project.files.is_empty() {
             project.complete_from(earlier, course);
         }
         let tree = GradedTree::new(&course.handout, &course.files, &project.files);
@@ -196,6 +196,20 @@ impl Submission {
             content.claimed = about.runs;
         }
         Ok(Content { tree, ..content })
+    }
+
+    /// Gives each single file that is no skeleton the path of its only namesake among some `earlier` files.
+    fn placed_like(&self, earlier: &Files, course: &Course) -> Self {
+        let mut placed = self.clone();
+        for name in placed.uploads.iter_mut().map(|upload| &mut upload.label.file) {
+            let namesakes = Vec::from_iter(earlier.keys().filter(|path| path.ends_with(&format!("/{name}"))));
+            if let [path] = namesakes[..]
+                && !course.students_write(name)
+            {
+                name.clone_from(path);
+            }
+        }
+        placed
     }
 
     /// Lays the uploads over each other. A later project replaces the labs that it has work in; a later file replaces its namesake.

@@ -125,6 +125,10 @@ fn id_of(key: &[String; 4]) -> String {
 fn key(suite: &str, record: &Record) -> [String; 4] {
     match rule(record) {
         Some(rule) => [suite.trim_end_matches(char::is_numeric), "rule", rule, ""].map(str::to_owned),
+        // The checks of two tests have nothing in common.
+        None if record.cause.as_deref() == Some("check-failed") && record.cluster.is_some() => {
+            [suite, "check-failed", &record.test, ""].map(str::to_owned)
+        }
         None => property_key(suite, record),
     }
 }
@@ -288,6 +292,18 @@ mod tests {
             clusters(&class)[0].heading(),
             "1 submission failed echo t03: never reached `all clients are done` (time-up)"
         );
+    }
+
+    #[test]
+    fn failed_checks_of_different_tests_are_different_groups() {
+        let student = |(name, test)| {
+            let fields =
+                format!(r#""verdict":"fail","cause":"check-failed","cluster":"{test}/check-failed""#);
+            submission(name, &[&format!(r#""test":"{test}",{fields}"#)])
+        };
+        let graded = [("ada", "t01"), ("bob", "t11"), ("cy", "t01")].map(student).into();
+        let class = Class { grading: Grading::example([]), graded, earlier: None };
+        assert_eq!(Vec::from_iter(clusters(&class).iter().map(|cluster| cluster.members.len())), [2, 1]);
     }
 
     #[test]

@@ -204,7 +204,7 @@ impl Published<'_> {
         }
 
         if !self.deductions.is_empty() {
-            say(format!("taken for the platform's late penalty: {}", self.deductions.len()));
+            say(format!("grades that the platform's late policy has lowered: {}", self.deductions.len()));
         }
         for deduction in &self.deductions {
             say(format!("  {deduction}"));

@@ -14,7 +14,7 @@ use crate::grade::marks::Applied;
 use crate::grade::marks::names::Target;
 use crate::grade::review::reason::Reason;
 use crate::grade::review::student::Student;
-use crate::grade::roster::{Matches, Roster};
+use crate::grade::roster::{Entry, Matches, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, cents};
 
@@ -35,6 +35,8 @@ struct Standing {
     /// The share of the maximum, so that a new scale is no fall.
     share: f64,
     work: Option<Work>,
+    /// The keys of the student's team in the roster.
+    team: BTreeSet<String>,
     /// The fingerprints of the class's tests, and of those that the work ran on.
     tests: Vec<String>,
     /// The share that the tests alone gave.
@@ -106,8 +108,12 @@ impl Standings {
 
         let students = match matched {
             Some((roster, matches)) => {
-                let rows = matches.entries.iter();
-                rows.map(|(row, entry)| (key(roster, *row), standing(entry.target(*row)))).collect()
+                let team =
+                    |row| roster.with_teams(&[row].into()).iter().map(|row| roster.key(*row)).collect();
+                let of_row = |(row, entry): (&usize, &Entry)| {
+                    (key(roster, *row), Standing { team: team(*row), ..standing(entry.target(*row)) })
+                };
+                matches.entries.iter().map(of_row).collect()
             }
             None => {
                 let submissions = class.graded.iter().enumerate();
@@ -183,10 +189,13 @@ impl Baselines {
         falls
     }
 
-    /// Work without a time is taken to be newer, unless an earlier run has seen it.
+    /// Work without a time is taken to be newer, unless an earlier run has seen it. Another team's work explains nothing.
     fn is_newer_upload(&self, old: &Standing, new: &Standing) -> bool {
         let Some(work) = new.work.as_ref().filter(|work| !self.seen.contains(work)) else { return false };
-        !old.is_exported && old.work.as_ref().is_none_or(|old| old.order <= work.order)
+        let follows = |earlier: &Work| {
+            earlier.order <= work.order && (earlier.name == work.name || old.team == new.team)
+        };
+        !old.is_exported && old.work.as_ref().is_none_or(follows)
     }
 
     /// Makes the current grades the baselines, except for falls that are flagged or have not reached the gradebook.

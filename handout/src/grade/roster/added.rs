@@ -1,18 +1,18 @@
 //! Keeps the columns that staff have added to a roster, such as `team`, and restores them in an export that lacks them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::column;
 use super::importer::Importer;
 use super::index::{Index, Key};
 use super::table::{Role, Table, folded};
+use super::{Roster, column};
 
 /// The columns that earlier rosters had and the current export lacks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Added {
-    /// The headings by position. The order matters, since a student's first ID is their key in later runs.
+    /// The headings by position.
     pub(super) headings: BTreeMap<usize, String>,
     /// These include students whom the export lacks, since it may cover only one section.
     students: Vec<Record>,
@@ -20,6 +20,8 @@ pub(super) struct Added {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Record {
+    /// The student's [key](Roster::key).
+    key: String,
     name: Option<String>,
     /// Both by [`folded`] heading.
     ids: BTreeMap<String, String>,
@@ -27,14 +29,17 @@ struct Record {
 }
 
 impl Added {
-    /// Returns the columns that a `new` export lacks. The `old` roster has this value restored, and its grades in the column `points`.
-    pub(super) fn after(&self, old: &Table, points: usize, new: &Table) -> Self {
-        let lost = (0..old.header.len()).filter(|at| *at != points && is_added(old, *at, new));
+    /// Returns the columns that a `new` export lacks. The old `roster` has this value restored.
+    pub(super) fn after(&self, roster: &Roster, new: &Table) -> Self {
+        let old = &roster.table;
+        let columns = || (0..old.header.len()).filter(|at| *at != roster.column);
+        let lost = columns().filter(|at| is_added(old, *at, new));
         let headings = BTreeMap::from_iter(lost.map(|at| (at, old.header[at].clone())));
 
+        // The export may have a column, but lack some of its students.
         let record = |row: usize| {
-            let cells = headings.iter().map(|(at, heading)| (folded(heading), old.rows[row][*at].clone()));
-            Record { name: old.name(row), ids: ids(old, row), cells: cells.collect() }
+            let cells = columns().map(|at| (folded(&old.header[at]), old.rows[row][at].clone()));
+            Record { key: roster.key(row), name: old.name(row), ids: ids(old, row), cells: cells.collect() }
         };
         let mut students = Vec::from_iter(old.students().map(record));
 
@@ -43,8 +48,8 @@ impl Added {
         Self { headings, students }
     }
 
-    /// Inserts the columns into an export. A student who is new in it gets empty cells.
-    pub(super) fn restore(&self, table: &mut Table) {
+    /// Inserts the columns into an export. A student who is new in it gets empty cells. Returns the earlier keys of its rows.
+    pub(super) fn restore(&self, table: &mut Table) -> BTreeMap<usize, String> {
         let index = Index::new(table);
         let mut records = BTreeMap::new();
         for record in self.students.iter().rev() {
@@ -64,6 +69,12 @@ impl Added {
                 cells.insert(at, cell.cloned().unwrap_or_default());
             }
         }
+
+        // A new student's first ID may be the key of another, from another system.
+        let newcomers = table.students().filter(|row| !records.contains_key(row));
+        let mut taken = BTreeSet::from_iter(newcomers.map(|row| first_id(table, row)));
+        records.retain(|_, record| taken.insert(record.key.clone()));
+        records.into_iter().map(|(row, record)| (row, record.key.clone())).collect()
     }
 }
 
@@ -84,6 +95,11 @@ impl Record {
         };
         by_heading.or_else(|| self.ids.values().chain(&self.name).find_map(by_any))
     }
+}
+
+/// Returns the key that a student gets in their first roster.
+pub(super) fn first_id(table: &Table, row: usize) -> String {
+    table.cells(row, Role::Id).next().map_or_else(|| table.student(row), str::to_owned)
 }
 
 fn ids(table: &Table, row: usize) -> BTreeMap<String, String> {

@@ -18,12 +18,17 @@ impl Roster {
         let mut roster = self.clone();
         let mut lines = Vec::new();
 
-        for (row, _) in matches.entries.iter().filter(|(row, entry)| self.is_late(**row, entry, class)) {
+        for (row, entry) in &matches.entries {
             let Some((history, exported)) = roster.kept.history.as_mut().zip(self.grade(*row)) else {
                 continue;
             };
             // Staff give 0 for other reasons, too.
             if number(&exported).is_none_or(|points| points <= 0.0) {
+                continue;
+            }
+
+            if !self.is_late(*row, entry, class) {
+                history.note_undeducted(self.key(*row), exported);
                 continue;
             }
 

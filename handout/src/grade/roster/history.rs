@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::table::number;
+use crate::grade::store::grades::cents;
 
 /// The filled cells of the gradebook's column, by student. Equal numbers have equal texts.
 pub(super) type Cells = BTreeMap<String, String>;
@@ -86,8 +87,8 @@ impl History {
         self.books.last()?.get(student)
     }
 
-    /// Returns the imported grade that a late student's lower one stands for. Only the first change after an import is taken for a
-    /// deduction, since a later one may be a person's. A cell that `is_own` shows a grade without any deduction.
+    /// Returns the imported grade that a late student's lower one stands for. The first lower grade is taken for a deduction, and a later
+    /// one only if it deducts as much from a newer grade. Any other may be a person's. A cell that `is_own` shows a grade without any deduction.
     pub(super) fn before_deduction(
         &mut self,
         student: &str,
@@ -99,7 +100,10 @@ impl History {
             Some(known) if known.exported == *exported => &known.imported,
             // An older grade that comes back after an import is a deduction that happens to equal it.
             known if is_own && (known.is_none() || number(last) <= number(exported)) => exported,
-            Some(known) if known.imported == *last => return None,
+            Some(known) if known.imported != known.exported => {
+                self.with_same_deduction(student, known, exported)?
+            }
+            Some(known) if known.imported == *last || !self.has(student, &known.imported) => return None,
             _ if number(last) > number(exported) => last,
             _ => return None,
         };
@@ -114,6 +118,25 @@ impl History {
         // Before the policy was declared, the cell was taken for a person's.
         self.typed.retain(|other, typed| other != student || typed != exported);
         Some(imported)
+    }
+
+    /// Returns the written grade that has lost as much as an earlier one. It is not known which gradebooks were imported, so any may be.
+    fn with_same_deduction(&self, student: &str, known: &Deduction, exported: &str) -> Option<&String> {
+        let written = Vec::from_iter(self.books.iter().filter_map(|book| book.get(student)));
+        let loss = |written: &str, exported: &str| Some(cents(number(written)? - number(exported)?));
+
+        let fits = |grade: &&String| {
+            let own = loss(grade, exported).filter(|points| *points > 0.0);
+            own.is_some() && written.iter().any(|earlier| loss(earlier, &known.exported) == own)
+        };
+        written.iter().copied().rfind(fits)
+    }
+
+    /// Notes the grade of a student who is not late, so that it is not taken for a deduction after a late upload.
+    pub(super) fn note_undeducted(&mut self, student: String, exported: String) {
+        if !self.has(&student, &exported) {
+            self.deductions.insert(student, Deduction { imported: exported.clone(), exported });
+        }
     }
 
     /// Adds the grades that were written over an export with these students.

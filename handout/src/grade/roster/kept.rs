@@ -12,6 +12,7 @@ use super::column::{self, Column};
 use super::history::{Cells, History};
 use super::table::{Role, Table};
 use super::{GRADEBOOK, Gradebook, GradebookOptions, Roster, normal};
+use crate::console::note;
 use crate::grade::store::stored;
 
 /// The file that keeps the roster in a folder of results.
@@ -92,10 +93,17 @@ impl Roster {
                 kept.text = portable::decode(&bytes).into_owned();
             }
             if let Some(before) = &before {
-                kept.added = kept.added.after(&before.table, before.column, &Table::parse(&kept.text)?);
+                kept.added = kept.added.after(before, &Table::parse(&kept.text)?);
             }
             kept.out_of = options.out_of.or(kept.out_of);
             let roster = Self::new(kept, options.column.as_deref())?;
+            if let Some((given, stated)) = options.out_of.zip(roster.stated_maximum())
+                && given != stated
+            {
+                note(format!(
+                    "warning: `--out-of` is {given}, but the roster's maximum for this column is {stated}"
+                ));
+            }
             match before {
                 Some(before) => roster.after(&before, options),
                 None => Ok(roster),

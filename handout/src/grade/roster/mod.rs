@@ -57,6 +57,8 @@ pub(crate) struct Roster {
     kept: Kept,
     table: Table,
     index: Index,
+    /// The keys of the rows that earlier rosters had, too.
+    keys: BTreeMap<usize, String>,
     /// The column for the points.
     column: usize,
     is_new_column: bool,
@@ -107,7 +109,7 @@ impl Roster {
     fn new(mut kept: Kept, named: Option<&str>) -> Result<Self> {
         ensure!(kept.out_of.is_none_or(|most| most > 0.0 && most.is_finite()), "`--out-of` must be above 0");
         let mut table = Table::parse(&kept.text)?;
-        kept.added.restore(&mut table);
+        let keys = kept.added.restore(&mut table);
         let (found, question) = match kept.choose_column(&table, named)? {
             Column::At(at) => (Some(at), None),
             Column::New(question) => (None, question),
@@ -128,6 +130,7 @@ impl Roster {
         let roster = Self {
             kept,
             index,
+            keys,
             table,
             column,
             is_new_column,
@@ -273,7 +276,7 @@ impl Roster {
 
     /// Returns a name of a row that is the same in the next export.
     pub(crate) fn key(&self, row: usize) -> String {
-        self.table.cells(row, Role::Id).next().map_or_else(|| self.student(row), str::to_owned)
+        self.keys.get(&row).cloned().unwrap_or_else(|| added::first_id(&self.table, row))
     }
 
     /// Returns the time of the last upload by Moodle's worksheet.

@@ -67,3 +67,15 @@ fn the_grades_of_a_removed_assignment_do_not_come_back() {
         assert_eq!(out.mark().read("gradebook.csv"), out.roster);
     }
 }
+
+#[test]
+fn the_teams_of_one_section_leave_those_of_the_others() {
+    let mut out = Folder::new("id,team\na,Red\nb,\nc,Red", "");
+    out.grade(&[("a.zip", 40)]);
+
+    for roster in ["id,team\nb,Blue", "id\na\nb\nc"] {
+        roster.clone_into(&mut out.roster);
+        out.mark();
+    }
+    out.gives("40 0 40", "");
+}

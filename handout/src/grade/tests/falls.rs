@@ -126,3 +126,11 @@ fn no_offered_line_counts_a_worse_file() {
     out.paste().gives("?", "several submissions");
     out.accept().gives("20", "");
 }
+
+#[test]
+fn neither_a_new_first_column_nor_the_new_teams_upload_hides_a_fall() {
+    let mut out = class();
+    out.roster = "github,id,team\nx,a,Red\ny,b,Blue\nz,c,Blue".to_owned();
+    out.mark().gives("40 20 20?", "fell from 40 to 20");
+    out.grade(&[("a.zip", 40), ("b.zip", 25)]).gives("40 25 25?", "fell from 40 to 25");
+}

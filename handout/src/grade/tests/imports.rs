@@ -85,5 +85,6 @@ fn feedback_has_the_points_of_the_gradebook() {
     a_1: 75 of 100 points
     Another upload counts instead of this one: b_2
     Unscaled, after any adjustments: 30 of 40. The points below are unscaled.
+    missing, so the skeleton is graded: labs/echo/src/lib.rs
     ");
 }

@@ -83,3 +83,32 @@ fn a_policy_that_no_commit_can_meet_is_flagged() {
         out.paste().gives(points, reason);
     }
 }
+
+#[test]
+fn only_the_same_deduction_is_recognized_after_a_regrade() {
+    for (before_import, after_import, points, reason) in [
+        (true, "36", "40 30", ""),
+        (false, "36", "40 30", ""),
+        (true, "10", "? 30", "its 10 stays"),
+        (false, "10", "? 30", "its 10 stays"),
+    ] {
+        let mut out = class(BY_PLATFORM);
+        if before_import {
+            out.again("a", Some(40)).unwrap();
+        }
+        out.roster = export("26", "30");
+        out.mark();
+        out.again("a", Some(40)).unwrap();
+
+        out.roster = export(after_import, "30");
+        out.mark().gives(points, reason);
+    }
+}
+
+#[test]
+fn a_late_upload_does_not_turn_an_edit_into_a_deduction() {
+    let mut out = class(BY_PLATFORM);
+    out.roster = export("30", "25");
+    out.mark();
+    out.grade(&[("a_LATE_1_5_a.zip", 30), ("b_LATE_2_7_a.zip", 30)]).gives("30 ?", "its 25 stays");
+}

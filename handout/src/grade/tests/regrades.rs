@@ -234,3 +234,20 @@ fn another_students_upload_is_refused_but_a_teammates_is_not() {
     let mail = download(&[("cy.zip", 30)]);
     out.again_with("bob", Some(mail.path().join("cy.zip"))).unwrap().gives("40 30 30 0", "");
 }
+
+#[test]
+fn a_mailed_file_replaces_a_module_that_the_student_has_added() {
+    let file = |name: &str, text: &str| (name.to_owned(), text.as_bytes().to_vec());
+    let module = "labs/echo/src/tally/more.rs";
+    let upload = zip(&[file("labs/echo/src/tally.rs", "// 20"), file(module, "// old")]);
+    let mut out = Folder::new("login\nbob", "");
+    out.grade_path(folder(&[("bob.zip".to_owned(), upload)]).path());
+
+    let mail = folder(&[file("more.rs", "// new")]);
+    let feedback = out
+        .again_with("bob", Some(mail.path().join("more.rs")))
+        .unwrap()
+        .read("submissions/bob/feedback.txt");
+    let kept = feedback.lines().find(|line| line.contains("taken from the earlier upload")).unwrap();
+    assert!(kept.contains("tally.rs") && !kept.contains(module), "{feedback}");
+}
