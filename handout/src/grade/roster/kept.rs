@@ -125,6 +125,12 @@ impl Roster {
             "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
         );
 
+        if self.keys.is_empty() && !self.kept.added.headings.is_empty() {
+            note(
+                "warning: no student of this roster has an ID or a name of an earlier one, so the kept columns are empty",
+            );
+        }
+
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {
