@@ -82,7 +82,7 @@ impl Trace {
             .any(|timed| matches!(timed.event, Event::Crash { node: down, .. } if down == *node))
     }
 
-    /// The copies that arrived or were lost during the first 25,000 events. Empty if links lose nothing.
+    /// The copies that arrived or were lost during the first 85,000 events. Empty if links lose nothing.
     pub fn departures(&self) -> &[Departure] {
         &self.departures
     }

@@ -32,7 +32,7 @@ use crate::traffic::{Slot, Traffic};
 /// take all memory before they arrive.
 const ON_THEIR_WAY: u64 = 10;
 /// The number of events during which [departures](Trace::departures) are kept. A trace file has none of the later ones.
-const DEPARTURES_UNTIL: u64 = 25_000;
+const DEPARTURES_UNTIL: u64 = 85_000;
 
 /// A message that has not arrived yet.
 #[derive(Debug)]

@@ -1,10 +1,12 @@
 //! A picture of a system: a small table with a row for each node, which failures and the viewer show.
 
 use std::fmt::{self, Display};
+use std::io::Write as _;
 use std::sync::Arc;
 
-use crate::Data;
 use crate::model::AnyNode;
+use crate::testing::{Payload, View};
+use crate::{Address, Data};
 
 type Draw = dyn Fn(&dyn AnyNode) -> Option<Row> + Send + Sync;
 
@@ -28,12 +30,13 @@ type Draw = dyn Fn(&dyn AnyNode) -> Option<Row> + Send + Sync;
 pub struct Picture {
     draw: Arc<Draw>,
     legend: &'static str,
+    layers: Option<&'static Layers>,
 }
 
 impl Picture {
     /// Shows the nodes of one type.
     pub fn of<N: Data>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
-        Self { draw: Arc::new(move |node| node.as_any().downcast_ref().map(&row)), legend: "" }
+        Self { draw: Arc::new(move |node| node.as_any().downcast_ref().map(&row)), legend: "", layers: None }
     }
 
     /// Also shows the nodes of another type. Columns with the same name are shared.
@@ -55,6 +58,19 @@ impl Picture {
         self.legend
     }
 
+    /// Shows the nodes as groups of replicas, and folds the protocol that replicates them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_layers(self, layers: &'static Layers) -> Self {
+        Self { layers: Some(layers), ..self }
+    }
+
+    /// The value of [`with_layers`](Self::with_layers).
+    #[doc(hidden)]
+    pub fn layers(&self) -> Option<&'static Layers> {
+        self.layers
+    }
+
     /// The row of a node; `None` if the picture does not show its type.
     pub fn row(&self, node: &dyn AnyNode) -> Option<Row> {
         (self.draw)(node)
@@ -65,6 +81,47 @@ impl fmt::Debug for Picture {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Picture").finish_non_exhaustive()
     }
+}
+
+/// The structure of a system in which an embedded protocol replicates the application of each group.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Layers {
+    /// Returns the name of a node's group, if it is in one.
+    pub group_of: fn(Address) -> Option<String>,
+    /// The outermost variants of the embedded protocol's messages and timers.
+    pub embedded: &'static [&'static str],
+    /// The names of the applications' types.
+    pub applications: &'static [&'static str],
+    /// Lists what keeps a state from making progress, if it lasts.
+    pub obstacles: fn(&View<'_>) -> Vec<Obstacle>,
+}
+
+impl Layers {
+    /// The column of a row that is empty unless the node leads its group.
+    pub const LEADER: &str = "leader";
+
+    /// Returns whether a message or a timer belongs to the embedded protocol.
+    pub fn embeds(&self, payload: &Payload) -> bool {
+        // Formatting stops when the buffer is full, so a large message costs no more than a small one.
+        let mut start = [0; 24];
+        let _full = write!(&mut start[..], "{payload:?}");
+
+        let variant = start.split(|byte| !byte.is_ascii_alphanumeric()).next();
+        self.embedded.iter().any(|name| Some(name.as_bytes()) == variant)
+    }
+}
+
+/// A condition that is normal for a moment, such as a lock, and explains a stall if it lasts.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Obstacle {
+    /// The start of a sentence, such as `no group serves`.
+    pub condition: String,
+    /// Its end, such as `shard 3`. The obstacle lasts as long as both stay the same.
+    pub object: String,
+    /// Further facts of the present state; may be empty.
+    pub details: String,
 }
 
 /// The columns that a picture shows of one node. A column that is empty in every row is left out.

@@ -21,6 +21,8 @@ pub(super) const FIRST_EVENTS: usize = 4_000;
 const LAST_EVENTS: usize = 500;
 /// The number of events that are judged at a time. The rules see as many after them.
 const BATCH: usize = 250;
+/// The number of events that windowed rules see at a time.
+const WINDOW: usize = 5_000;
 /// The description of the rules for a supervisor.
 const RULES: &str = "the explaining rules";
 
@@ -34,6 +36,8 @@ pub struct Inquiry<'a> {
     pub symptom: Option<Symptom<'a>>,
     /// The number of events before the stage that failed.
     pub stage_start: usize,
+    /// The events that have raised the obstacles which last until the end of a stall.
+    pub onsets: &'a [usize],
     /// The supervisor of this process.
     pub supervision: &'static Supervision,
 }
@@ -100,6 +104,10 @@ impl<'a> Inquiry<'a> {
             return breaches;
         }
 
+        if self.rules.iter().all(Rule::is_windowed) {
+            return self.breaches_in_windows(initial, events);
+        }
+
         // The cause of a stalled run is usually early, and its later events are the slow ones.
         let mut path = Path::along(initial, &[]);
         let mut rules = self.rules.iter().collect();
@@ -117,6 +125,22 @@ impl<'a> Inquiry<'a> {
         self.judge(&path, from..=last, &mut rules, &mut breaches);
         // A rule that is broken at once may have been broken in the events that were skipped.
         breaches.0.retain(|suspect| from == FIRST_EVENTS || suspect.step.event != from);
+        breaches
+    }
+
+    /// Judges a path of any length, and keeps only the states of a sliding window.
+    fn breaches_in_windows(&self, initial: State, events: &[Event]) -> Breaches {
+        let mut breaches = Breaches::default();
+        let mut path = Path::along(initial, &[]);
+        let mut rules = self.rules.iter().collect();
+
+        for judged in (0..events.len()).step_by(BATCH) {
+            path.slide(&events[..events.len().min(judged + BATCH)], WINDOW);
+            self.judge(&path, judged + 1..=path.last(), &mut rules, &mut breaches);
+            if breaches.has_likely_cause() {
+                break;
+            }
+        }
         breaches
     }
 
@@ -152,7 +176,8 @@ impl<'a> Inquiry<'a> {
             rules.retain(|rule| {
                 let is_known =
                     |known: &Suspect| known.is_in_stage == is_in_stage && known.step.rule == rule.name();
-                if breaches.0.iter().any(is_known) {
+                let applies = !rule.is_of_obstacles() || self.onsets.contains(&number);
+                if !applies || breaches.0.iter().any(is_known) {
                     return true;
                 }
                 let judged = guard::catch(|| rule.check(path, number));

@@ -13,6 +13,7 @@ use trace::{TraceFile, titles};
 
 use crate::cause::{Breaches, FIRST_EVENTS, Inquiry, symptom};
 use crate::path::Path;
+use crate::survey::{Stall, Survey};
 
 /// The largest number of steps that are judged around a missed goal.
 const EXPLORED_MAX: usize = 3_000;
@@ -61,6 +62,7 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
         rules,
         symptom: (kind != EXPLORED).then(|| symptom(kind, name)),
         stage_start: trace.start.history().len(),
+        onsets: &[],
         supervision,
     };
     if !inquiry.can_judge() {
@@ -73,7 +75,12 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
     events.extend(trace.events.iter().cloned());
     events.truncate(returned);
     let Ok(initial) = State::supervised(&system_of(&trace.start), supervision) else { return };
-    let mut breaches = inquiry.breaches(initial, &events);
+    let has_layers = file.layers().is_some();
+    let survey = stall_start(file)
+        .filter(|_| has_layers)
+        .and_then(|start| Survey::of(initial.clone(), &events, Stall::Searched(start), supervision));
+    let onsets = survey.as_ref().map_or(&[][..], |survey| &survey.onsets);
+    let mut breaches = Inquiry { onsets, ..inquiry }.breaches(initial, &events);
 
     let is_violated =
         |rule: &&Rule| rule.is_of_verdict() && kind == "violated" && titles::means(rule.name(), name);
@@ -86,6 +93,18 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
         breaches.add_likely_cause(wrong);
     }
     breaches.record(file);
+    file.set_ending(survey.map(|survey| survey.ending));
+}
+
+/// The number of events after which the path of a search makes no more progress; `None` if it may still make some.
+fn stall_start(file: &TraceFile) -> Option<usize> {
+    let repeating = match (file.verdict.kind.as_str(), file.verdict.round) {
+        // Without a cycle, the second half stands for one.
+        ("livelock", 0) => file.steps.len() / 2,
+        ("livelock" | "stuck" | "goal-lost", round) => round,
+        _ => return None,
+    };
+    (file.history.len() + file.steps.len()).checked_sub(repeating)
 }
 
 /// Returns the first breach of a rule on the path that `events` take from an initial state. A rule that panics is ignored: it may
@@ -96,7 +115,8 @@ pub fn first_wrong_step(
     rules: &[Rule],
     supervision: &'static Supervision,
 ) -> Option<WrongStep> {
-    Inquiry { rules, symptom: None, stage_start: 0, supervision }.breaches(initial, events).cause().cloned()
+    let inquiry = Inquiry { rules, symptom: None, stage_start: 0, onsets: &[], supervision };
+    inquiry.breaches(initial, events).cause().cloned()
 }
 
 /// Returns a way to a wrong step near `nearest`, the way to the state that came nearest to a missed goal. `None` if that way has a
@@ -106,7 +126,7 @@ pub fn first_wrong_step(
 /// from the states of that way, breadth first and within the bounds of the search, also the steps that lead to no new state.
 pub fn way_to_wrong_step(nearest: &Trace, settings: &Settings, rules: &[Rule]) -> Option<Trace> {
     let Settings { supervision, delivery, prunes, .. } = settings;
-    let inquiry = Inquiry { rules, symptom: Some(Symptom::Stall), stage_start: 0, supervision };
+    let inquiry = Inquiry { rules, symptom: Some(Symptom::Stall), stage_start: 0, onsets: &[], supervision };
     let initial = State::supervised(&system_of(&nearest.start), supervision).ok();
     let initial = initial.filter(|_| inquiry.can_judge())?;
     let mut path = Path::along(initial, &nearest.start.history());

@@ -9,6 +9,7 @@
 //! | `debug.rs` | runs one handler for a debugger |
 //! | `count.rs` | saves the effects and the coverage counters of each event |
 //! | `explain.rs` | adds the handlers to a recorded trace, and the first step that breaks an explaining rule |
+//! | `survey.rs` | follows a stall to its end, and says what has blocked progress |
 
 mod cause;
 mod count;
@@ -20,9 +21,11 @@ mod path;
 mod perform;
 mod resolve;
 mod seek;
+mod survey;
 
 pub use cause::{Breaches, Inquiry, symptom};
 pub use debug::{debug, debug_job};
 pub use explain::{explain, first_wrong_step, record_missed, way_to_wrong_step};
 pub use ground::{Ground, delivery_of};
 pub use perform::{perform, perform_with_rules};
+pub use survey::{Stall, Survey};

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use framework::Address;
 use framework::testing::predicate::Execution;
-use framework::testing::{Envelope, Event};
+use framework::testing::{Envelope, Event, Payload};
 use search::record::new_messages;
 use search::{Delivery, State};
 
@@ -13,6 +14,8 @@ const EVENTS_MAX: usize = 10_000;
 /// Events from an initial state, with the state before and after each.
 #[derive(Clone)]
 pub(super) struct Path {
+    /// The number of events that were [forgotten](Self::slide).
+    first: usize,
     states: Vec<State>,
     pub(super) events: Vec<Event>,
     /// The event that first sent each message.
@@ -23,7 +26,7 @@ impl Path {
     /// Follows events as far as they are possible.
     pub(super) fn along(initial: State, events: &[Event]) -> Self {
         let sent_at = initial.network().into_iter().map(|sent| (sent, 0)).collect();
-        let mut path = Self { states: vec![initial], events: Vec::new(), sent_at };
+        let mut path = Self { first: 0, states: vec![initial], events: Vec::new(), sent_at };
         path.follow(events);
         path
     }
@@ -36,16 +39,42 @@ impl Path {
     pub(super) fn push(&mut self, event: &Event) -> Option<()> {
         let (before, from) = (self.states.last()?, event.node());
         let after = before.step(event, &Delivery::default()).ok()?;
-        for (to, message) in new_messages(before, &after, from) {
-            self.sent_at.entry(Envelope { from, to, message }).or_insert(self.states.len());
-        }
-        self.states.push(after);
-        self.events.push(event.clone());
+        let sent = new_messages(before, &after, from);
+        self.append(event, sent, after);
         Some(())
     }
 
+    /// Continues with those of `events` that come after its own, whose handlers are known to return. Keeps only the last `kept` events.
+    pub(super) fn slide(&mut self, events: &[Event], kept: usize) {
+        for event in events.iter().skip(self.last()) {
+            let mut state = self.states[self.events.len()].clone();
+            let Some(sent) = state.repeat(event) else { break };
+            self.append(event, sent, state);
+        }
+
+        let forgotten = self.events.len().saturating_sub(kept);
+        self.states.drain(..forgotten);
+        self.events.drain(..forgotten);
+        self.first += forgotten;
+    }
+
+    fn append(&mut self, event: &Event, sent: Vec<(Address, Payload)>, after: State) {
+        self.states.push(after);
+        self.events.push(event.clone());
+
+        let number = self.last();
+        for (to, message) in sent {
+            self.sent_at.entry(Envelope { from: event.node(), to, message }).or_insert(number);
+        }
+    }
+
+    /// The number of the last event.
+    pub(super) fn last(&self) -> usize {
+        self.first + self.events.len()
+    }
+
     pub(super) fn execution(&self) -> Execution<'_> {
-        let mut path = Execution::new(self.states[0].view());
+        let mut path = Execution::window(self.first, self.states[0].view());
         for (event, after) in self.events.iter().zip(&self.states[1..]) {
             let handled = match event {
                 Event::Crash { during: Some(interrupted), .. } => &*interrupted.event,

@@ -1,12 +1,14 @@
 //! Tests the explaining rules themselves: with `TESTKIT_AUDIT=1`, a test fails if a rule fires on a path of a correct solution.
 
+use framework::testing::predicate::Rule;
 use framework::testing::{Event, System};
 use search::State;
 
 use crate::context::Context;
 use crate::failed::Failed;
 
-/// The number of events of a path that are judged. Rules take quadratic time, and every test of every design comes here.
+/// The number of events of a path that are judged, unless the rules are windowed. Others take quadratic time, and
+/// every test of every design comes here.
 const EVENTS_MAX: usize = 1_500;
 
 /// Applies the rules to a path that has passed.
@@ -21,7 +23,9 @@ pub(crate) fn audit(
         return Ok(());
     }
     let Some((system, mut events)) = path() else { return Ok(()) };
-    events.truncate(EVENTS_MAX);
+    if !context.rules.iter().all(Rule::is_windowed) {
+        events.truncate(EVENTS_MAX);
+    }
     let initial = State::supervised(&system, context.supervision)?;
     let Some(wrong) = replayer::first_wrong_step(initial, &events, &context.rules, context.supervision)
     else {

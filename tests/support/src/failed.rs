@@ -45,6 +45,9 @@ pub(crate) struct Failure {
     /// The breaches of rules in a run. A rule may need events that come after the saved ones.
     #[serde(skip)]
     pub(crate) breaches: Option<Breaches>,
+    /// The end of a stalled run.
+    #[serde(skip)]
+    pub(crate) ending: Option<trace::file::Ending>,
     /// A key that equal failures of different students share, without addresses and numbers.
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
@@ -68,6 +71,7 @@ impl Failure {
             steps: None,
             waiting: None,
             breaches: None,
+            ending: None,
             cluster: None,
             replayed: false,
             is_postponed: false,

@@ -291,7 +291,8 @@ pub(crate) fn trace_file(
             _ if name.is_empty() => "the checks of the test hold".to_owned(),
             _ => name,
         };
-        file.verdict.reason.clone_from(&failure.message);
+        let repeated = format!("`{}` is violated: ", file.verdict.name);
+        failure.message.trim_start_matches(&repeated).clone_into(&mut file.verdict.reason);
         let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
         file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }
@@ -299,6 +300,9 @@ pub(crate) fn trace_file(
     replayer::explain(&mut file, results.trace.as_ref()?, rules, context.supervision);
     if let Some(breaches) = &failure.breaches {
         breaches.record(&mut file);
+    }
+    if failure.ending.is_some() {
+        file.set_ending(failure.ending.clone());
     }
     file.set_test(context.test_origin());
     Some(file)

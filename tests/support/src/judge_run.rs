@@ -4,18 +4,20 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use framework::Address;
+use framework::testing::picture::Picture;
 use framework::testing::{Event, HandlerFault};
 use runner::{FailureKind, TimedEvent, Wait};
-use search::{Budget, Settings, Verdict};
+use search::{Settings, Verdict};
 use trace::Model;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
 use crate::context::Context;
+use crate::excerpt;
 use crate::failed::Failure;
 use crate::judge::events_of;
 use crate::run_test::RunTest;
-use crate::save_run::{JUDGED_MAX, awaited, last_note, repeatable, save_end, save_steps};
+use crate::save_run::{last_note, save_end, save_steps};
 use crate::shorten_run::{Shown, shortened};
 
 /// The number of events that are shown of a run without a violation.
@@ -65,7 +67,7 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     match shown {
         Some(Shown { verdict, trace, repeated }) => {
             let file = match repeated {
-                None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace), None),
+                None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace)),
                 Some((rules, steps)) => {
                     failure.is_postponed =
                         test.context.traces.as_ref().is_some_and(|request| request.is_early);
@@ -88,31 +90,20 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             if let Some(runner::Note { at, text, .. }) = last_note(run.trace()) {
                 failure.say(format!("The test's last action, at {}: {text}.", time(*at)));
             }
-            let wait = awaited(run);
-            if let Some(trace) =
-                repeatable(test, run, wait.map_or(JUDGED_MAX, |(_, end)| end.max(JUDGED_MAX)))
+            let file = excerpt::save(&mut failure, test, run, &settings);
+            if let Some(file) = file.as_ref().filter(|file| file.layers().and(file.wrong_step()).is_some()) {
+                failure.events = events_of(&test.context, file);
+            } else if let Some((file, wrong)) =
+                file.as_ref().and_then(|file| Some((file, file.wrong_step()?.event)))
             {
-                let file = save_end(
-                    &mut failure,
-                    (test, run.trace()),
-                    &settings,
-                    (Verdict::BudgetSpent(Budget::Time), trace),
-                    wait,
-                );
-                if let Some((file, wrong)) =
-                    file.as_ref().and_then(|file| Some((file, file.wrong_step()?.event)))
-                {
-                    let model = Model::new(file.clone());
-                    let sentences =
-                        file.events().nth(wrong - 1).map(|event| model.sentence(event, COMMAND_MAX));
-                    failure.events.splice(
-                        ..0,
-                        sentences.map(|it| format!("The first wrong step is event {wrong}: {it}")),
-                    );
-                }
-                if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
-                    failure.say("The viewer shows what the handlers printed, under each step.");
-                }
+                let model = Model::new(file.clone());
+                let sentences = file.events().nth(wrong - 1).map(|event| model.sentence(event, COMMAND_MAX));
+                failure
+                    .events
+                    .splice(..0, sentences.map(|it| format!("The first wrong step is event {wrong}: {it}")));
+            }
+            if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
+                failure.say("The viewer shows what the handlers printed, under each step.");
             }
         }
     }
@@ -219,8 +210,14 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
         Event::Deliver(envelope) => waiting.contains(&envelope.from) || waiting.contains(&envelope.to),
         other => waiting.contains(&other.node()),
     };
+    let layers = trace.system.picture().and_then(Picture::layers);
+    let is_embedded = |event: &Event| match (event, layers) {
+        (Event::Deliver(envelope), Some(layers)) => layers.embeds(&envelope.message),
+        (Event::Fire { timer, .. }, Some(layers)) => layers.embeds(&timer.timer),
+        _ => false,
+    };
     let mut kinds: BTreeMap<_, (usize, u64, &TimedEvent)> = BTreeMap::new();
-    for (place, timed) in trace.events().enumerate() {
+    for (place, timed) in trace.events().enumerate().filter(|(_, timed)| !is_embedded(&timed.event)) {
         let from = if let Event::Deliver(envelope) = &timed.event { Some(envelope.from) } else { None };
         let key = (timed.event.node(), from, timed.event.handler());
         let (last, count, event) = kinds.entry(key).or_insert((place, 0, timed));
@@ -235,7 +232,8 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     shown.extend(theirs.into_iter().take(EVENTS_SHOWN - shown.len()));
     shown.sort_by_key(|(place, ..)| *place);
     let part = if shown.len() < all { format!(" ({} of {all} kinds)", shown.len()) } else { String::new() };
-    let mut lines = vec![format!("The latest event for each node and type of message or timer{part}:")];
+    let own = if layers.is_some() { " of this lab" } else { "" };
+    let mut lines = vec![format!("The latest event for each node and type of message or timer{own}{part}:")];
     lines.extend(shown.into_iter().map(|(place, count, timed)| {
         let times = if count > 1 { format!(" (the last of {})", grouped(count)) } else { String::new() };
         let start = format!("{:>10}  ", time(timed.at));

@@ -56,6 +56,7 @@ mod context;
 mod corpus;
 mod diagnosis;
 mod effort;
+mod excerpt;
 mod failed;
 mod filters;
 mod groups;

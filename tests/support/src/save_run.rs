@@ -1,12 +1,10 @@
-//! Chooses the part of a failed run that becomes a trace file, and saves it.
+//! Saves a part of a failed run as a trace file.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
-use framework::Address;
 use framework::testing::Envelope;
 use replayer::{Inquiry, symptom};
-use runner::{Departure, FailureKind};
+use runner::Departure;
 use search::{Settings, State, Trace, Verdict};
 use trace::file::{MessageId, TraceFile};
 
@@ -22,91 +20,41 @@ pub(crate) const STEPS_MAX: usize = 500;
 pub(crate) const STEPS_MIN: usize = 10;
 /// The greatest number of steps that are saved so that they reach from the first wrong step to a violation.
 const REACH_MAX: usize = 3_000;
-/// The greatest length of a run that is repeated, to shorten it or to save its end.
+/// The greatest length of a run that is shortened.
 pub(crate) const REPEATED_MAX: usize = 20_000;
-/// The number of first events of a longer run that the rules judge.
-pub(crate) const JUDGED_MAX: usize = 4_000;
-/// The time for which the rules judge a stall, after its saved steps.
-const STALL_JUDGED: Duration = Duration::from_secs(2);
 
-/// The client whose wait has failed a run, and the number of events to save so that the steps begin with that wait. If the test has
-/// changed the network or the nodes since, they begin there.
-pub(crate) fn awaited(run: &runner::Failure) -> Option<(Address, usize)> {
-    let trace = run.trace();
-    let (wait, since) = match run.kind() {
-        FailureKind::Waited { wait, .. } => (wait, wait.since),
-        FailureKind::TimeUp { outcome, .. } => {
-            let wait =
-                run.waits().iter().find(|wait| outcome.blame().iter().any(|it| it.node == wait.client))?;
-            (wait, last_note(trace).map_or(wait.since, |note| note.at.max(wait.since)))
-        }
-        _ => return None,
-    };
-    // A response or a crash ends a wait, and the client then waits for another command.
-    let is_open = !wait.answered && wait.until >= run.at();
-    let first = trace.events().take(REPEATED_MAX).position(|timed| timed.at >= since)?;
-    let during = trace.events().skip(first).take(STEPS_MAX).take_while(|it| is_open || it.at < wait.until);
-    Some((wait.client, first + during.count()))
-}
-
-/// The events of the run. Of one that is too long to be repeated, only the `first` ones.
-pub(crate) fn repeatable(test: &RunTest, run: &runner::Failure, first: usize) -> Option<Trace> {
+/// The events of the run.
+pub(crate) fn repeatable(test: &RunTest, run: &runner::Failure) -> Option<Trace> {
     let start = State::supervised(&run.trace().system, test.context.supervision).ok()?;
-    let found_len = run.trace().len();
-    let count = if found_len > REPEATED_MAX { first } else { found_len };
-    let events = run.trace().events().take(count).map(|timed| timed.event.clone()).collect();
-    Some(Trace { start, events, found_len })
+    let events = run.trace().events().map(|timed| timed.event.clone()).collect();
+    Some(Trace { start, events, found_len: run.trace().len() })
 }
 
-/// Saves the last steps of a trace. The events before them are in the file, too, without their effects. If the first wrong step is
-/// among those, it is what a reader needs: the steps then begin before it, and a run that shows no violation ends soon after it.
-/// Without a wrong step, the steps are those of the [`awaited`] command, if there is one.
+/// The question for the cause of a run's failure.
+pub(crate) fn inquiry<'a>(failure: &'a Failure, context: &'a Context, run: &runner::Trace) -> Inquiry<'a> {
+    Inquiry {
+        rules: &context.rules,
+        symptom: Some(symptom(&failure.cause, failure.detector.as_deref().unwrap_or_default())),
+        stage_start: last_note(run).map_or(0, |note| note.after_events as usize),
+        onsets: &[],
+        supervision: context.supervision,
+    }
+}
+
+/// Saves the last steps of a violation. The events before them are in the file, too, without their effects. If the first wrong step is
+/// among those, it is what a reader needs, and the steps begin before it.
 pub(crate) fn save_end(
     failure: &mut Failure,
     (test, run): (&RunTest, &runner::Trace),
     settings: &Settings,
-    (verdict, mut trace): (Verdict, Trace),
-    wait: Option<(Address, usize)>,
+    (verdict, trace): (Verdict, Trace),
 ) -> Option<TraceFile> {
-    let mut steps = STEPS_MAX;
-    let Context { rules, supervision, .. } = &test.context;
-    let is_violation = !matches!(verdict, Verdict::BudgetSpent(_));
-    let judged = match wait {
-        _ if is_violation => trace.events.len().saturating_sub(STEPS_MAX),
-        Some((_, end)) => trace.events.len().min(soon_after(run, end).max(JUDGED_MAX)),
-        None => trace.events.len(),
-    };
-    let inquiry = Inquiry {
-        rules,
-        symptom: Some(symptom(&failure.cause, failure.detector.as_deref().unwrap_or_default())),
-        stage_start: last_note(run).map_or(0, |note| note.after_events as usize),
-        supervision,
-    };
-    let breaches = inquiry.breaches(trace.start.clone(), &trace.events[..judged]);
-    match (breaches.cause(), wait) {
-        (Some(wrong), _) if is_violation => {
-            steps = Some(trace.events.len() - wrong.event + STEPS_MIN)
-                .filter(|all| *all <= REACH_MAX)
-                .unwrap_or(steps);
-        }
-        (Some(wrong), _) => {
-            trace.events.truncate(STEPS_MAX.max(wrong.event + STEPS_MAX / 2));
-        }
-        (None, Some((client, end))) => {
-            trace.events.truncate(end);
-            failure.waiting = Some(client.to_string());
-        }
-        (None, None) if !is_violation && trace.found_len > REPEATED_MAX => trace.events.truncate(STEPS_MAX),
-        (None, None) => {}
-    }
-    failure.breaches = (!is_violation && !rules.is_empty()).then_some(breaches);
-    save_steps(failure, (&test.context, run), settings, (verdict, trace), steps)
-}
+    let earlier = &trace.events[..trace.events.len().saturating_sub(STEPS_MAX)];
+    let breaches = inquiry(failure, &test.context, run).breaches(trace.start.clone(), earlier);
 
-/// The number of events until a few timeouts after the first `count`. The rest of a stall only repeats them.
-fn soon_after(run: &runner::Trace, count: usize) -> usize {
-    let since = run.events().take(count).last().map_or(Duration::ZERO, |timed| timed.at);
-    run.events().take_while(|timed| timed.at <= since + STALL_JUDGED).count()
+    let since_cause = breaches.cause().map(|wrong| trace.events.len() - wrong.event + STEPS_MIN);
+    let steps = since_cause.filter(|steps| *steps <= REACH_MAX).unwrap_or(STEPS_MAX);
+    save_steps(failure, (&test.context, run), settings, (verdict, trace), steps)
 }
 
 /// Saves a trace with its last `steps` events as steps.
@@ -127,10 +75,8 @@ pub(crate) fn save_steps(
         let wanted = trace.events.len().saturating_sub(steps);
         let mut before = 0;
         // The trace begins earlier if an event cannot be repeated, and says why.
-        while before < wanted
-            && let Ok(next) = trace.start.step(&trace.events[before], &settings.delivery)
-        {
-            (trace.start, before) = (next, before + 1);
+        while before < wanted && trace.start.repeat(&trace.events[before]).is_some() {
+            before += 1;
         }
         trace.events.drain(..before);
         trace.events.truncate(steps);
@@ -182,8 +128,10 @@ pub(crate) fn last_note(trace: &runner::Trace) -> Option<&runner::Note> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use framework::testing::{Delivery, System};
-    use framework::{Context, Node};
+    use framework::{Address, Context, Node};
     use search::record::{Asked, Recorder};
     use serde::{Deserialize, Serialize};
     use trace::Model;

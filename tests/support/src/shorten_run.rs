@@ -19,6 +19,8 @@ use crate::save_run::{REPEATED_MAX, STEPS_MAX, STEPS_MIN, repeatable};
 
 /// The time limit for shortening, as a multiple of the time limit of a handler: for machines that are very slow.
 const SHORTEN_HANDLER_TIMES: u32 = 2;
+/// The length from which a run that is explained anyway is not shortened.
+const LONG: usize = 2_000;
 
 /// The events that lead to a violation.
 pub(crate) struct Shown {
@@ -35,10 +37,13 @@ pub(crate) fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verd
     if until_result.is_none() && (run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX) {
         return None;
     }
-    let mut trace = until_result.or_else(|| repeatable(test, run, STEPS_MAX))?;
+    let mut trace = until_result.or_else(|| repeatable(test, run))?;
     if test.avoided.get().is_some() {
         // Shortening would run the fatal handler.
         return Some(Shown { verdict, trace, repeated: None });
+    }
+    if is_explained_as_it_is(&test.context, &trace, &verdict) {
+        return None;
     }
     if let Some(end) = first_violation(&trace, &mut verdict, &settings) {
         trace.events.truncate(end);
@@ -60,6 +65,15 @@ pub(crate) fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verd
     });
     let (verdict, trace) = search::shorten(verdict, trace, &settings);
     Some(Shown { verdict, trace, repeated: None })
+}
+
+/// Whether a run is long, and windowed rules name its wrong step. Shortening it would take many seconds, and leave thousands of events.
+fn is_explained_as_it_is(context: &Context, trace: &Trace, verdict: &Verdict) -> bool {
+    let Context { rules, supervision, .. } = context;
+    matches!(verdict, Verdict::Violated { .. })
+        && trace.events.len() > LONG
+        && rules.iter().all(Rule::is_windowed)
+        && replayer::first_wrong_step(trace.start.clone(), &trace.events, rules, supervision).is_some()
 }
 
 /// The events of a run up to the last result that a verdict blames, if the test has judged the results only afterwards.
@@ -114,6 +128,7 @@ fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Optio
         rules: &context.rules,
         symptom: Some(symptom(word(kind), &name)),
         stage_start: 0,
+        onsets: &[],
         supervision: context.supervision,
     };
     rules.retain(|rule| {

@@ -59,6 +59,7 @@ fn cause(bearings: &[Bearing], stage_start: usize) -> Option<usize> {
             .leading_to(move |_| bearing)
     };
     let inquiry = replayer::Inquiry {
+        onsets: &[],
         rules: &Vec::from_iter((1..).zip(bearings).map(rule)),
         symptom: Some(Symptom::Violation("3")),
         stage_start,

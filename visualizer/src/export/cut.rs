@@ -50,6 +50,7 @@ impl Cut {
                     trace.stages().into_iter().filter(|it| it.after < until.max(1)),
                 ));
                 trace.forget_diagnosis();
+                trace.set_ending(None);
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;
@@ -63,6 +64,7 @@ impl Cut {
         }
         if self.hide_reason {
             trace.forget_diagnosis();
+            trace.set_ending(None);
             trace.verdict.reason = doubt(&trace).unwrap_or_default().to_owned();
             trace.verdict.blame.clear();
             let truths = trace.steps.iter_mut().map(|step| &mut step.truth);

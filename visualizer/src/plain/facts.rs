@@ -63,6 +63,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
 /// Every listed step with its sentence.
 pub(super) fn trace(session: &Session) -> Vec<String> {
     let model = session.model();
+    let folded = "the steps of the embedded protocol are folded; `unfilter` shows them";
     session
         .listed()
         .into_iter()
@@ -75,6 +76,7 @@ pub(super) fn trace(session: &Session) -> Vec<String> {
                 .chain(lost)
                 .chain(chapter(model, step))
         })
+        .chain((!session.folded().is_empty()).then(|| folded.to_owned()))
         .collect()
 }
 

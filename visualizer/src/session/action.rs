@@ -470,7 +470,9 @@ pub const TABLE: &[Entry] = &[
     entry(A::SearchNext, "find-next", &["n"], "next step found", None, |s, _| s.find_next(true)),
     entry(A::SearchPrevious, "find-previous", &["N"], "previous step found", None, |s, _| s.find_next(false)),
     entry(A::Filter, "filter", &["f"], "show only the steps that match a filter", Text("WHAT"), S::filter_by),
-    entry(A::Unfilter, "unfilter", &["F"], "show all steps again", None, |s, _| s.filter_by("")),
+    entry(A::Unfilter, "unfilter", &["F"], "end the filter, or fold and unfold steps", None, |s, _| {
+        Ok(s.unfilter())
+    }),
     entry(
         A::Compare,
         "compare",

@@ -10,6 +10,8 @@ use crate::find::Query;
 pub(super) struct Search {
     query: Option<(Query, BTreeSet<usize>)>,
     filter: Option<(Query, Vec<usize>)>,
+    /// Whether the steps of an embedded protocol are listed, too.
+    is_unfolded: bool,
 }
 
 impl Search {
@@ -27,8 +29,28 @@ impl Session {
     pub fn listed(&self) -> Vec<usize> {
         match &self.search.filter {
             Some((_, steps)) => steps.clone(),
-            None => (0..=self.model.len()).collect(),
+            None => {
+                let is_listed =
+                    |step: &usize| *step == self.step() || self.folded().binary_search(step).is_err();
+                (0..=self.model.len()).filter(is_listed).collect()
+            }
         }
+    }
+
+    /// The steps of an embedded protocol that are listed only while they are selected.
+    pub(crate) fn folded(&self) -> &[usize] {
+        if self.search.is_unfolded || self.search.filter.is_some() { &[] } else { self.model.folded_steps() }
+    }
+
+    /// Ends a filter. Without one, it unfolds the steps of an embedded protocol, or folds them again.
+    pub(super) fn unfilter(&mut self) -> Done {
+        if self.search.filter.take().is_some() {
+            return Done::default();
+        }
+
+        self.search.is_unfolded = !self.search.is_unfolded;
+        let state = if self.search.is_unfolded { "shown" } else { "folded" };
+        Done::message(format!("the steps of the embedded protocol are {state}"))
     }
 
     /// The query by which the trace is filtered.

@@ -223,7 +223,10 @@ impl Session {
             Action::SearchNext | Action::SearchPrevious => {
                 needs(self.query().is_some(), "nothing was looked for; `/` looks for something")
             }
-            Action::Unfilter => needs(self.filter().is_some(), "all steps are shown already"),
+            Action::Unfilter => needs(
+                self.filter().is_some() || !model.folded_steps().is_empty(),
+                "all steps are shown already",
+            ),
             Action::JumpBack => needs(self.jumps.can_go_back(), "this was the first jump"),
             Action::JumpForward => needs(self.jumps.can_go_forward(), "this was the last jump"),
             Action::Unwatch => {

@@ -185,7 +185,11 @@ fn about(app: &App, panel: Panel) -> String {
             };
             let filter = session.filter().map_or(String::new(), |query| format!("only {} ", query.text()));
             let lit = if session.display.highlight.is_some() { "lit: Esc " } else { "" };
-            format!("{view}{filter}{lit}")
+            let folded = match session.folded().len() {
+                0 => String::new(),
+                count => format!("{count} folded: F "),
+            };
+            format!("{view}{filter}{folded}{lit}")
         }
         Panel::Pending | Panel::Step => format!("at {} ", session.model().number(session.step())),
         Panel::State if session.display.folds.hide_unchanged => "changes only ".to_owned(),

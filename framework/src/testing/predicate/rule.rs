@@ -12,6 +12,7 @@ use crate::testing::{Envelope, Event, View};
 
 /// A path from the initial state of a system. Events are numbered from 1; 0 stands for the nodes' `init`.
 pub struct Execution<'a> {
+    first: usize,
     states: Vec<View<'a>>,
     events: Vec<(&'a Event, Option<usize>)>,
 }
@@ -19,7 +20,19 @@ pub struct Execution<'a> {
 impl<'a> Execution<'a> {
     /// Starts a path.
     pub fn new(initial: View<'a>) -> Self {
-        Self { states: vec![initial], events: Vec::new() }
+        Self::window(0, initial)
+    }
+
+    /// Starts the part of a path that follows the event `first`, for [windowed](Rule::windowed) rules.
+    #[doc(hidden)]
+    pub fn window(first: usize, after: View<'a>) -> Self {
+        Self { first, states: vec![after], events: Vec::new() }
+    }
+
+    /// The number of the event after which the [window](Self::window) begins.
+    #[doc(hidden)]
+    pub fn first(&self) -> usize {
+        self.first
     }
 
     /// Appends an event and the state after it. `sent_at` is the event that first sent the message which it delivers.
@@ -30,22 +43,22 @@ impl<'a> Execution<'a> {
 
     /// The number of the last event.
     pub fn last(&self) -> usize {
-        self.events.len()
+        self.first + self.events.len()
     }
 
     /// An event.
     pub fn event(&self, number: usize) -> &'a Event {
-        self.events[number - 1].0
+        self.events[number - self.first - 1].0
     }
 
     /// The state after an event.
     pub fn after(&self, number: usize) -> &View<'a> {
-        &self.states[number]
+        &self.states[number - self.first]
     }
 
     /// The message that an event handles, and the event that first sent it. A choice continues the handler that reached it.
     pub fn received(&self, number: usize) -> Option<(&'a Envelope, usize)> {
-        let events = &self.events[..number];
+        let events = &self.events[..number - self.first];
         let node = events.last()?.0.node();
         let is_choice = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice());
         let (event, sent_at) = events.iter().rfind(|(event, _)| event.node() == node && !is_choice(event))?;
@@ -58,7 +71,7 @@ impl<'a> Execution<'a> {
 
     /// The events at a node up to and including `number`.
     pub fn events_at(&self, node: Address, number: usize) -> impl DoubleEndedIterator<Item = usize> {
-        (1..=number).filter(move |number| self.event(*number).node() == node)
+        (self.first + 1..=number).filter(move |number| self.event(*number).node() == node)
     }
 
     /// Whether an event changed the fields of its node.
@@ -133,6 +146,8 @@ pub struct Rule {
     name: String,
     keywords: &'static str,
     is_of_verdict: bool,
+    is_windowed: bool,
+    is_of_obstacles: bool,
     bearing: Arc<dyn Fn(Symptom<'_>) -> Bearing + Send + Sync>,
     check: Arc<Check>,
 }
@@ -147,6 +162,8 @@ impl Rule {
             name: name.into(),
             keywords: "",
             is_of_verdict: false,
+            is_windowed: false,
+            is_of_obstacles: false,
             bearing: Arc::new(|_| Bearing::Likely),
             check: Arc::new(check),
         }
@@ -186,6 +203,33 @@ impl Rule {
     #[must_use]
     pub fn leading_to(self, bearing: impl Fn(Symptom<'_>) -> Bearing + Send + Sync + 'static) -> Self {
         Self { bearing: Arc::new(bearing), ..self }
+    }
+
+    /// Says that the rule reads no event up to [`Execution::first`]. If all rules of a lab say so, long runs are judged to their end.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn windowed(self) -> Self {
+        Self { is_windowed: true, ..self }
+    }
+
+    /// Applies the rule only to events that raise an [obstacle](crate::testing::picture::Obstacle) which lasts until the end of a
+    /// stall. It suits a step that some correct designs take, too, and later undo.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_obstacles(self) -> Self {
+        Self { is_of_obstacles: true, ..self }
+    }
+
+    /// Whether it is [windowed](Self::windowed).
+    #[doc(hidden)]
+    pub fn is_windowed(&self) -> bool {
+        self.is_windowed
+    }
+
+    /// Whether it is [of obstacles](Self::of_obstacles).
+    #[doc(hidden)]
+    pub fn is_of_obstacles(&self) -> bool {
+        self.is_of_obstacles
     }
 
     /// Returns how likely a breach is to be the cause of a failure.

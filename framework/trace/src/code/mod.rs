@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use portable::os::files::canonical;
 
 use crate::file::relative_path;
+use crate::model::Model;
 
 #[doc(hidden)]
 pub use dispatch::handling;
@@ -58,6 +59,11 @@ pub fn students_files(root: &Path, files: impl Iterator<Item = String>) -> BTree
         None => has_solution(file),
     };
     files.filter(is_own).collect()
+}
+
+/// Whether a file belongs to the embedded protocol. Every step of the application passes through it, so that is no evidence against it.
+pub(crate) fn is_embedded(model: &Model, file: &str) -> bool {
+    model.layers().is_some() && file.starts_with("labs/") && !is_of_lab(file, &model.file().origin.lab)
 }
 
 /// Whether a file is in the folder of a lab. The earlier labs that it builds on have been tested by their own suites.

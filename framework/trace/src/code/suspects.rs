@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::is_of_lab;
+use super::{is_embedded, is_of_lab};
 use crate::file::{Site, SiteKind};
 use crate::model::Model;
 
@@ -16,10 +16,14 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     let of_kinds = |kinds: &[SiteKind]| {
         let mut known = BTreeSet::new();
         let sites = model.sites(event).iter().filter(|site| kinds.contains(&site.kind));
+        let sites = sites.filter(|site| site.kind == SiteKind::Panic || !is_embedded(model, &site.file));
         let distinct = sites.filter(|site| known.insert((&site.file, site.line)));
         distinct.take(SUSPECTS_MAX).map(|site| (event, site)).collect::<Vec<_>>()
     };
-    let effects = of_kinds(&[SiteKind::Send, SiteKind::Persist, SiteKind::Timer]);
+    // If a replicated application changes, what its server then sends is a consequence.
+    let has_executed = !model.application_changes(model.step_called(event)).is_empty();
+    let effects =
+        of_kinds(if has_executed { &[] } else { &[SiteKind::Send, SiteKind::Persist, SiteKind::Timer] });
     [of_kinds(&[SiteKind::Panic]), executed(model), effects]
         .into_iter()
         .find(|it| !it.is_empty())
@@ -47,6 +51,6 @@ fn executed(model: &Model) -> Vec<(usize, &Site)> {
     }
     all.sort_by_key(|(place, _, site)| (!is_of_lab(&site.file, &model.file().origin.lab), *place));
     let mut known = BTreeSet::new();
-    all.retain(|(.., site)| known.insert((&site.file, site.line)));
+    all.retain(|(.., site)| !is_embedded(model, &site.file) && known.insert((&site.file, site.line)));
     all.into_iter().take(SUSPECTS_MAX).map(|(_, number, site)| (number, site)).collect()
 }

@@ -62,6 +62,9 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
+        if self.is_surveyed() && self.blocking_event().is_some() {
+            return Some(Culprit::Stalled(Vec::new()));
+        }
         if file.is_of_run() && (file.verdict.kind == "time-up" || self.command_chain().is_some()) {
             let stalls = self.stalls();
             return (!stalls.is_empty() || self.last_retry().is_some()).then_some(Culprit::Stalled(stalls));
@@ -77,6 +80,11 @@ impl Model {
             Some(sender) => Culprit::Reply(sender),
             None => Culprit::Last(self.number(last)),
         })
+    }
+
+    /// The event that the end of a stall points to.
+    pub(crate) fn blocking_event(&self) -> Option<usize> {
+        self.file().ending()?.suspect
     }
 
     /// Whether the trace is only the beginning of a run, whose failure came later.
@@ -132,7 +140,8 @@ impl Model {
             Some(Culprit::Reply(sender)) => vec![sender, last],
             Some(Culprit::Stalled(stalls)) => {
                 let of = |stall: &Stall| [stall.ignored.or_else(|| self.missed_retry(stall)), stall.sent];
-                self.last_retry().into_iter().chain(stalls.iter().flat_map(of).flatten()).collect()
+                let first = self.last_retry().or_else(|| self.blocking_event());
+                first.into_iter().chain(stalls.iter().flat_map(of).flatten()).collect()
             }
         };
         // A short counterexample has a restart only because the failure needs it: the node may have lost something.

@@ -31,6 +31,7 @@ pub mod expression;
 pub mod field;
 mod flights;
 pub mod label;
+mod layers;
 pub mod line;
 pub mod pending;
 pub mod picture;
@@ -50,8 +51,8 @@ use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
 use crate::file::{
-    Clocks, Disabled, Happening, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites, Stage,
-    Step, TraceFile, View,
+    Clocks, Disabled, Happening, Layers, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites,
+    Stage, Step, TraceFile, View,
 };
 use crate::values::Values;
 
@@ -88,6 +89,8 @@ pub struct Model {
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,
     changing: OnceLock<picture::Changing>,
+    layers: OnceLock<Option<Layers>>,
+    folded: OnceLock<Vec<usize>>,
     /// The cells of the picture that the error names.
     named_cells: OnceLock<Vec<u64>>,
     /// The steps at whose nodes the picture shows the disk.
@@ -160,6 +163,8 @@ impl Model {
             outcomes,
             named_cells: OnceLock::new(),
             disks: OnceLock::new(),
+            layers: OnceLock::new(),
+            folded: OnceLock::new(),
             clocks,
             pictures,
             changing,

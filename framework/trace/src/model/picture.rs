@@ -3,13 +3,15 @@
 
 mod disk;
 mod fields;
+mod groups;
 mod table;
 #[cfg(test)]
 mod tests;
 
 use super::Model;
 use super::line::Line;
-use crate::file::{Pictures, Row};
+use crate::file::{Ending, Pictures, Row};
+use groups::Block;
 use table::{AFTERWARDS, DISK, Entry, Frame};
 
 pub(super) use fields::Changing;
@@ -59,13 +61,35 @@ impl Model {
         self.tables(&format!("before event {}", self.number(step)), step, room, &entries)
     }
 
+    /// The nodes at the end of a stall.
+    pub(crate) fn picture_at_end(&self, ending: &Ending, room: Room) -> Vec<Line> {
+        let block = |node: &usize| {
+            let row = ending.rows[*node].as_deref().map(Row::from);
+            let is_shown = row.as_ref().map_or_else(|| self.is_pictured(*node), |row| !row.is_empty());
+            let label = self.address(*node).to_owned();
+            is_shown.then(|| vec![Entry { label, acts: false, row, before: None, disk: None }])
+        };
+        self.laid_out("at the end", self.lanes().iter().filter_map(block).collect(), room)
+    }
+
+    /// Whether the nodes have the same rows after a step as at the end of a stall.
+    pub(crate) fn is_final(&self, step: usize, ending: &Ending) -> bool {
+        (0..self.nodes()).all(|node| self.row(node, step).as_deref() == ending.rows[node].as_deref())
+    }
+
+    fn is_pictured(&self, node: usize) -> bool {
+        match self.pictures() {
+            Some(pictures) => !pictures.start[node].is_empty(),
+            None => !self.changing().paths(self.type_name(node)).is_empty(),
+        }
+    }
+
     fn entry(&self, node: usize, after: usize, step: usize) -> Entry {
         let (label, acts) = (self.address(node).to_owned(), self.acting(step) == Some(node));
         let disk = (!self.state(node, after).up).then(|| self.disk(node, after)).flatten();
         Entry { label, acts, row: self.row(node, after), before: None, disk }
     }
 
-    /// One table for supplied rows, or one for each type of node.
     fn tables(
         &self,
         caption: &str,
@@ -73,20 +97,7 @@ impl Model {
         room: Room,
         entries: &dyn Fn(usize) -> Vec<Entry>,
     ) -> Vec<Line> {
-        let is_shown = |node: &usize| match self.pictures() {
-            Some(pictures) => !pictures.start[*node].is_empty(),
-            None => !self.changing().paths(self.type_name(*node)).is_empty(),
-        };
-        let mut nodes: Vec<usize> = self.lanes().iter().copied().filter(is_shown).collect();
-        let hidden = nodes.len().saturating_sub(room.nodes.max(1));
-        let mut others =
-            room.nodes.max(1) - usize::from(nodes.iter().any(|node| self.acting(step) == Some(*node)));
-        nodes.retain(|node| {
-            self.acting(step) == Some(*node) || others.checked_sub(1).map(|left| others = left).is_some()
-        });
-        let mut groups: Vec<(&str, Vec<Entry>)> = Vec::new();
-        for node in nodes {
-            let kind = if self.pictures().is_some() { "" } else { self.type_name(node) };
+        let block = |node: usize| {
             let mut own = entries(node);
             let disk = self.disk(node, step).filter(|_| self.shows_disk(node, step));
             own.extend(disk.map(|disk| Entry {
@@ -96,6 +107,29 @@ impl Model {
                 before: None,
                 disk: Some(disk),
             }));
+            own
+        };
+        let nodes = self.lanes().iter().copied().filter(|node| self.is_pictured(*node));
+        self.laid_out(caption, nodes.map(block).collect(), room)
+    }
+
+    /// One table for supplied rows, or one for each type of node.
+    fn laid_out(&self, caption: &str, mut blocks: Vec<Block>, room: Room) -> Vec<Line> {
+        if let Some(layers) = self.pictures().and(self.layers()) {
+            blocks = groups::merged(blocks, &layers.groups);
+        }
+
+        let hidden = blocks.len().saturating_sub(room.nodes.max(1));
+        for _ in 0..hidden {
+            let spare = |block: &Block| (!block[0].acts, groups::is_of_replica(block));
+            let last = (0..blocks.len()).max_by_key(|place| spare(&blocks[*place]));
+            blocks.remove(last.unwrap_or_default());
+        }
+
+        let mut groups: Vec<(&str, Vec<Entry>)> = Vec::new();
+        for own in blocks {
+            let node = self.file.node(&own[0].label).filter(|_| self.pictures().is_none());
+            let kind = node.map_or("", |node| self.type_name(node));
             match groups.iter_mut().find(|(known, _)| *known == kind) {
                 Some((_, group)) => group.extend(own),
                 None => groups.push((kind, own)),
@@ -108,6 +142,7 @@ impl Model {
             legend,
             hidden,
             named: self.named_cells.get_or_init(|| self.cells_in_error()),
+            keeps_all_cells: self.layers().is_some(),
             keeps_texts_whole: self.pictures().is_some(),
         };
         table::lines(&frame, &groups, room.width)
@@ -129,7 +164,7 @@ impl Model {
     }
 
     /// The row of a node after a step; `None` if the node is down.
-    fn row(&self, node: usize, step: usize) -> Option<Row> {
+    pub(super) fn row(&self, node: usize, step: usize) -> Option<Row> {
         if !self.state(node, step).up {
             return None;
         }

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::remarks::{consequence, crashed, crashed_earlier, other_breaches, stalled};
+use super::remarks::{consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, stalled};
 use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
 use crate::file::{Site, SiteKind};
@@ -136,7 +136,8 @@ impl Explanation {
             Some(Culprit::Stalled(stalls)) => {
                 has_stalled = true;
                 let retry = model.last_retry();
-                own.event = retry.or(stalls.first().and_then(|stall| stall.ignored));
+                own.event =
+                    retry.or(stalls.first().and_then(|stall| stall.ignored)).or(model.blocking_event());
                 own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
                 own.remarks.extend(retry.map(|event| {
                     format!("event {event} is the waiting client's last timeout; it has no timer left")
@@ -184,19 +185,16 @@ impl Explanation {
                     .to_owned(),
             );
         }
-        if model.is_cut() {
-            own.remarks.push(format!(
-                "the run was longer, but the trace has only the first {} events",
-                file.event_count()
-            ));
-        }
+        own.remarks.splice(..0, own.event.and_then(|event| executed(whole, event)));
+        own.remarks.extend(cut_off(model));
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(own.event.and_then(|event| crashed_earlier(whole, event)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
         own.remarks.extend(other_breaches(model));
 
         if has_stalled {
-            let first = standstill::sentences(whole);
+            let mut first = standstill::sentences(whole);
+            first.extend(file.ending().into_iter().flat_map(|ending| ending.remarks));
             own.leading_remarks = first.len();
             own.remarks.splice(..0, first);
         }
@@ -214,6 +212,7 @@ impl Explanation {
             |site: &Site| handler.is_some_and(|it| (&it.file, &it.function) == (&site.file, &site.function));
         let mut ran: Vec<&Site> =
             sites.iter().filter(|site| site.kind == SiteKind::Ran && !is_handler(site)).collect();
+        ran.retain(|site| !code::is_embedded(model, &site.file));
         ran.sort_by_key(|site| {
             let lines: usize = site
                 .executed()
@@ -265,19 +264,36 @@ impl Explanation {
                 let text = numbered_sentence(model, number, event).within(MESSAGE_MAX);
                 event_lines.extend(paragraph(&format!("event {number}: {text}"), inner));
             }
-            let room = Room { width: inner, nodes: NODES_MAX };
-            details.extend(match self.event.map(|number| model.step_called(number)) {
-                Some(0) => Vec::new(),
-                Some(step) => model.picture_before(step, room),
-                None if model.staged().is_cut() => Vec::new(),
-                None => model.picture(model.len(), room),
-            });
+            details.extend(self.pictures(model, Room { width: inner, nodes: NODES_MAX }));
         }
         details.extend(remarks.iter().flat_map(|remark| paragraph(remark, inner)));
         let times =
             model.map(|model| clocks::lines(model.staged(), &Layout { width: inner, ..Layout::default() }));
         details.extend(times.into_iter().flatten().map(Line::plain));
         [self.heading(width), indented(event_lines), self.source(width), indented(details)].concat()
+    }
+
+    /// The nodes before the event, and at the end of a stall.
+    fn pictures(&self, model: &Model, room: Room) -> Vec<Line> {
+        let step = self.event.map(|number| model.step_called(number));
+        let ending = model.staged().file().ending();
+
+        let is_final = |step: usize| ending.as_ref().is_some_and(|ending| model.is_final(step, ending));
+        let mut lines = match step {
+            Some(0) => Vec::new(),
+            Some(step) if self.rule.is_none() && is_final(step - 1) && is_final(step) => Vec::new(),
+            Some(step) if is_final(step) && !model.staged().is_cut() => {
+                return model.picture_before(step, room);
+            }
+            Some(step) => model.picture_before(step, room),
+            None if model.staged().is_cut() => Vec::new(),
+            None => return model.picture(model.len(), room),
+        };
+
+        let at_end = ending.map(|ending| model.picture_at_end(&ending, room)).unwrap_or_default();
+        // One key does for both tables.
+        lines.pop_if(|line| line.text().starts_with("  key:") && Some(&*line) == at_end.last());
+        [lines, at_end].concat()
     }
 
     /// The handler and the functions that it ran, then the first location with its line in a frame, then the others.

@@ -1,7 +1,7 @@
 //! The sentences below the picture of an explanation. Each states a fact of the trace.
 
 use super::explanation::MESSAGE_MAX;
-use super::{change_text, one_line, sent, verdict};
+use super::{CHANGES_MAX, change_text, one_line, sent, verdict};
 use crate::file::{Happening, WrongStep};
 use crate::model::crash::Loss;
 use crate::model::culprit::Stall;
@@ -40,6 +40,33 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
         format!("the bug may also be in event {sender}{role} or before it")
     });
     [result].into_iter().chain(sender).collect()
+}
+
+/// The changes that an event makes to a replicated application. The event itself is often only an acknowledgment.
+pub(super) fn executed(model: &Model, event: usize) -> Option<String> {
+    let changes = model.application_changes(model.step_called(event));
+    let text = |change| change_text(model.pool(), change, 3 * VALUE_WIDTH);
+    let mut texts = Vec::from_iter(changes.iter().take(CHANGES_MAX).map(text));
+
+    let more = changes.len() - texts.len();
+    texts.extend((more > 0).then(|| format!("and {more} more")));
+    (!texts.is_empty()).then(|| {
+        format!(
+            "in event {event}, the replicated store executes log entries, with these changes: {}",
+            texts.join(", ")
+        )
+    })
+}
+
+/// Says that a trace ends before its run, and when the run has settled.
+pub(super) fn cut_off(model: &Model) -> Option<String> {
+    let file = Some(model.file()).filter(|_| model.is_cut())?;
+    let cut = format!("the run was longer, but the trace has only the first {} events", file.event_count());
+    Some(match file.ending().and_then(|ending| ending.settled) {
+        Some(0) => format!("{cut}; the table never changes"),
+        Some(event) => format!("{cut}; the table last changes in event {event}"),
+        None => cut,
+    })
 }
 
 /// The breaches that are not the cause of the failure.

@@ -20,7 +20,7 @@ const ALSO: &str = "also";
 const CODE: &str = "code";
 const TITLES: &str = "titles";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
-const CODE_MAX: usize = 320 << 10;
+const CODE_MAX: usize = 280 << 10;
 /// The largest number of locations of one event.
 const SITES_MAX: usize = 100;
 

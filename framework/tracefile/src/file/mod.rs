@@ -8,14 +8,17 @@
 //! | 1 | nodes, messages, timers, durable state, the finding |
 //! | 2 | predicates and their truth in every state, crashes and restarts, what handlers logged, notes and bookmarks |
 //!
-//! The optional fields `test`, `outside`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages`, `disabled` and `titles` need no new version.
+//! The optional fields `test`, `outside`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages`, `disabled`, `titles`,
+//! `layers` and `ending` need no new version.
 //!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
 mod clocks;
 mod disabled;
 mod earlier;
+mod ending;
 mod extensions;
+mod layers;
 mod load;
 mod picture;
 #[cfg(test)]
@@ -34,8 +37,12 @@ pub use clocks::{Clocks, Span};
 pub use disabled::Disabled;
 pub use earlier::Earlier;
 #[doc(hidden)]
+pub use ending::Ending;
+#[doc(hidden)]
 pub use extensions::Durability;
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep, relative_path};
+#[doc(hidden)]
+pub use layers::Layers;
 pub use load::TraceFileError;
 pub use load::embedded;
 pub use picture::{Cell, Column, Pictures, Row};

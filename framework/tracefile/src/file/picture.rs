@@ -84,7 +84,7 @@ impl Column {
 }
 
 /// Cuts a row to the limits.
-fn bounded(columns: impl Iterator<Item = Column>) -> Row {
+pub(super) fn bounded(columns: impl Iterator<Item = Column>) -> Row {
     let column = |Column { name, text, cells }| {
         let cells = Vec::into_iter(cells).take(picture::Row::CELLS_MAX);
         let cells = cells.map(|cell: Cell| Cell { text: short(&cell.text), ..cell }).collect();

@@ -17,6 +17,8 @@ fn the_schema_is_current() {
     let earlier = generator.subschema_for::<super::Earlier>();
     let stages = generator.subschema_for::<Vec<super::Stage>>();
     let disabled = generator.subschema_for::<Vec<super::Disabled>>();
+    let layers = generator.subschema_for::<super::Layers>();
+    let ending = generator.subschema_for::<super::ending::StoredEnding>();
     let mut schema = generator.into_root_schema_for::<TraceFile>();
     let properties = schema.get_mut("properties").unwrap();
     properties["test"] = test.into();
@@ -32,6 +34,8 @@ fn the_schema_is_current() {
     properties["earlier"] = earlier.into();
     properties["stages"] = stages.into();
     properties["disabled"] = disabled.into();
+    properties["layers"] = layers.into();
+    properties["ending"] = ending.into();
     let titles = "Whether names are shown by the course's titles. If it is missing, the origin decides.";
     properties["titles"] = serde_json::json!({ "description": titles, "type": "boolean" });
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";

@@ -198,6 +198,9 @@ impl<'a> Recorder<'a> {
         self.file.start.truth = self.begin(start);
         self.timeline = guard::catch(|| Timeline::to(start)).ok().flatten();
         self.pictures = self.pictures_at(start);
+        if let Some(layers) = start.picture.as_ref().and_then(|picture| picture.layers()) {
+            self.file.set_layers(layers, start.addresses());
+        }
     }
 
     /// Adds the bytes of the recorded start, so that the lab's code can continue from a state that the lab does not build.

@@ -556,6 +556,35 @@ impl State {
         Ok(next)
     }
 
+    /// Repeats, in place, an event whose handler has returned before. Returns the messages that it sends.
+    ///
+    /// Unlike [`step`](Self::step), it encodes nothing for a supervisor and decodes no durable state, so its time does not grow with a
+    /// node's log. If the event is impossible or its handler fails, it returns `None` and changes nothing.
+    #[doc(hidden)]
+    pub fn repeat(&mut self, event: &Event) -> Option<Vec<(Address, Payload)>> {
+        let delivery = Delivery::default();
+        if matches!(event, Event::Crash { .. }) {
+            let before = std::mem::replace(self, self.step(event, &delivery).ok()?);
+            let i = self.addresses.iter().position(|address| *address == event.node())?;
+            return Some(
+                self.sent[i].iter().filter(|sent| !before.sent[i].contains(*sent)).cloned().collect(),
+            );
+        }
+
+        let i = self.can_happen(event, &delivery, FaultLimits::NONE).ok()?;
+        let mut local = Local::clone(&self.locals[i]);
+        let applied = guard::catch(|| local.apply_lazily(event.node(), event.transition())).ok()?.ok()?;
+
+        self.consume(event);
+        self.send(i, applied.sent.clone());
+        self.pass_time(i, event.transition().input(), &local);
+        self.locals[i] = Arc::new(local);
+        self.origin = None;
+        self.depth += 1;
+        self.history = Some(Arc::new(Link { event: event.clone(), before: self.history.take() }));
+        Some(applied.sent)
+    }
+
     /// Notes the handler of a step at node `i`, unless it is known to end the process.
     fn note_step(
         &self,

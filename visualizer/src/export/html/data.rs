@@ -30,6 +30,8 @@ pub(super) struct Data<'a> {
     violation: usize,
     /// The step at which the page opens.
     opening: usize,
+    /// The steps of an embedded protocol.
+    folded: &'a [usize],
     /// The step from which links were off.
     stage: usize,
     /// Whether it is one, rather than a goal.
@@ -192,6 +194,7 @@ pub(super) fn of<'a>(
         first: model.number(0),
         violation: model.first_violation(),
         opening: model.opening_step(),
+        folded: model.folded_steps(),
         stage: model.stage_start(),
         bad: model.is_failure(),
         nodes: model.lanes().iter().map(node).collect(),

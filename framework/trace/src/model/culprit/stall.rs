@@ -35,6 +35,9 @@ impl Model {
         if let Some(whole) = self.with_earlier_steps() {
             return whole.stalls();
         }
+        if self.is_surveyed() {
+            return Vec::new();
+        }
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
             (0, "livelock") => (self.len() - self.stage_start()).div_ceil(2),
@@ -71,6 +74,7 @@ impl Model {
                 && is_active(&message.to)
                 && (file.verdict.kind == "stuck" || !is_cut(message))
                 && !self.is_stale(stall.message)
+                && !self.is_embedded_message(stall.message)
                 && !self.is_of_won_election(stall)
                 // Of a part of a run, the rest may be routine.
                 && (!self.is_cut()
@@ -109,6 +113,11 @@ impl Model {
         }
         lost.truncate(MESSAGES_MAX - usize::from(!unanswered.is_empty()));
         lost.into_iter().chain(unanswered).take(MESSAGES_MAX).collect()
+    }
+
+    /// Whether the file itself names the repeated messages, which it knows from more events than it has.
+    pub(super) fn is_surveyed(&self) -> bool {
+        self.layers().is_some() && self.file().ending().is_some()
     }
 
     /// The [whole](Self::whole) model, if it has more steps than this one.
@@ -253,7 +262,7 @@ impl Model {
             && ends.iter().any(has_won)
     }
 
-    pub(super) fn fields(&self, value: ValueId) -> &[(String, ValueId)] {
+    pub(in crate::model) fn fields(&self, value: ValueId) -> &[(String, ValueId)] {
         match self.pool().entry(value) {
             Some(Entry::Record(_, fields)) => fields,
             _ => &[],

@@ -29,6 +29,8 @@ pub(super) struct Frame<'a> {
     pub(super) named: &'a [u64],
     /// Whether a text that does not fit moves below the table. A part of `{1,2}→{2,3}` would read as another value.
     pub(super) keeps_texts_whole: bool,
+    /// Whether texts give way for all cells. The last entries of a log say most, but no shard matters less than another.
+    pub(super) keeps_all_cells: bool,
 }
 
 /// A column that has something to show.
@@ -90,7 +92,8 @@ pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> V
         // The padding of the last column needs no room.
         let room = (width + 1).saturating_sub(start);
         let mut headings = headings(group);
-        let below = if frame.keeps_texts_whole { overflow(group, &mut headings, room) } else { Vec::new() };
+        let below =
+            if frame.keeps_texts_whole { overflow(frame, group, &mut headings, room) } else { Vec::new() };
         for block in blocks(group, &headings, frame.named, room) {
             let at = lines.iter().map(Line::width).fold(start, usize::max);
             // A column needs room for its heading, unless it is the first.
@@ -154,12 +157,18 @@ fn widest(lines: &[Line]) -> usize {
 }
 
 /// Removes the columns of texts that would be cut, the last ones first, and returns their names.
-fn overflow<'a>(group: &[Entry], headings: &mut Vec<Heading<'a>>, room: usize) -> Vec<&'a str> {
+fn overflow<'a>(
+    frame: &Frame<'_>,
+    group: &[Entry],
+    headings: &mut Vec<Heading<'a>>,
+    room: usize,
+) -> Vec<&'a str> {
     let is_long = |name| group.iter().any(|entry| Line::plain(entry.text(name)).width() > TEXT_MAX);
     let mut below = Vec::from_iter(headings.extract_if(.., |it| !it.has_cells && is_long(it.name)));
 
+    let for_cells = if frame.keeps_all_cells { room } else { CELLS_MIN };
     let least = |heading: &Heading<'_>| match heading.has_cells {
-        true => widest(&cells(group, heading.name, &[], usize::MAX)).min(CELLS_MIN),
+        true => widest(&cells(group, heading.name, &[], usize::MAX)).min(for_cells),
         false => widest(&texts(group, heading.name)),
     };
     while headings.iter().map(least).sum::<usize>() > room
@@ -177,9 +186,9 @@ fn listed(group: &[Entry], name: &str, width: usize) -> Vec<Line> {
         let text = entry.text(name);
         let owner = match group[..place].last().filter(|_| entry.label == AFTERWARDS) {
             Some(earlier) if earlier.text(name) == text => continue,
-            Some(earlier) => format!("{} afterwards", earlier.label),
+            Some(earlier) => format!("{} afterwards", earlier.label.trim_start()),
             None if text.is_empty() => continue,
-            None => entry.label.clone(),
+            None => entry.label.trim_start().to_owned(),
         };
         match owners.iter_mut().find(|(known, _)| *known == text) {
             Some((_, nodes)) => nodes.push(owner),

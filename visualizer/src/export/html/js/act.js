@@ -38,7 +38,7 @@
     'find-next': () => next(true),
     'find-previous': () => next(false),
     'filter': () => ask('filter'),
-    'unfilter': () => filter(''),
+    'unfilter': unfilter,
     'compare': () => ask('compare'),
     'watch': () => ask('watch'),
     'unwatch': () => unwatch(see.watches.length - 1),
@@ -164,6 +164,7 @@
   $('legend').append(...data.legend.map(([sign, meaning]) => make('span', '', make('strong', '', sign), ' ' + meaning)));
   const buttons = [['first', '|◀'], ['back', '◀'], ['next', '▶'], ['last', '▶|'], ['violation', '✗'], ['walk', '↖'],
     ['find', '/'], ['filter', '▽'], ['compare', '='], ['watch', '+'], ['lecture', 'lecture'], ['help', '?']];
+  if (data.folded.length) buttons.splice(-2, 0, ['unfilter', 'fold / unfold']);
   for (const [name, sign] of buttons) {
     const [, names, title] = data.actions.find(([other]) => other === name);
     const button = make('button', '', sign);
@@ -177,5 +178,6 @@
   names();
   document.documentElement.classList.add('js');
   look(data.steps[data.opening].node ?? 0);
+  if (data.folded.length) unfilter();
   go(linked() ?? data.opening);
 })();

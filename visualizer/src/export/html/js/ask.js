@@ -61,6 +61,15 @@
     draw();
   }
 
+  /** Shows all steps. If they are shown already, it folds those of an embedded protocol. @type {() => void} */
+  function unfilter() {
+    if (see.filter !== null || !data.folded.length) return filter('');
+    const folded = new Set(data.folded);
+    see.filter = { text: '', steps: [...data.steps.keys()].filter((step) => !folded.has(step)) };
+    say('');
+    draw();
+  }
+
   // ---- comparing
 
   function compare(text) {
