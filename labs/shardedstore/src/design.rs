@@ -1,17 +1,17 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
 use clientserver::{KvCommand, KvResponse};
-use framework::testing::picture::{Cell, Picture, Row};
 use framework::testing::{ContextOf, System, SystemError, Workload};
 use framework::{Address, Client, Node};
 use serde::{Deserialize, Serialize};
 use shardgroup::{StoreCommand, StoreResponse};
-use shardmaster::{MasterCommand, MasterResponse, SHARDS};
+use shardmaster::{MasterCommand, MasterResponse};
 
 use crate::client::StoreClient;
 use crate::inspect::Inspect;
 use crate::master_server::MasterServer;
 use crate::operator::Operator;
+use crate::picture::picture;
 use crate::server::StoreServer;
 
 /// The address of the operator.
@@ -30,6 +30,11 @@ pub const fn server(group: u16, number: u16) -> Address {
 /// Returns the addresses of the servers of a group.
 pub(crate) fn group_servers(group: u16, count: u16) -> Vec<Address> {
     (1..=count).map(|number| server(group, number)).collect()
+}
+
+/// Returns the group of a [`server`]; `None` for any other node.
+pub(crate) fn group_of(node: Address) -> Option<u16> {
+    node.number().filter(|number| Address::server(*number) == node).map(|number| number / 10)
 }
 
 /// The messages of a design.
@@ -144,23 +149,6 @@ pub fn system<D: Design>(design: &D, layout: Layout) -> Result<System, SystemErr
         }
     }
     Ok(system)
-}
-
-/// Returns the picture of the servers in a failure: the configuration of each, and the shards that it serves.
-fn picture<S: Node + Inspect>() -> Picture {
-    let row = |server: &S| {
-        // A shard that no server has must get a column, too.
-        let cell = |shard: u16| {
-            if server.serves(shard) {
-                Cell::at(shard.into(), "x").hue(1)
-            } else {
-                Cell::at(shard.into(), " ")
-            }
-        };
-        let cells = (1..=SHARDS).map(cell);
-        Row::new().text("configuration", server.configuration()).cells("shards", cells)
-    };
-    Picture::of(row).with_legend("[x] serves the shard")
 }
 
 /// A client that takes the commands of lab 1, so that its workloads and its checks of results can be used.

@@ -1,5 +1,7 @@
 //! The interface that tests have to the servers of groups. Every solution implements it, whatever its fields are.
 
+use framework::Address;
+
 /// The questions that tests ask a server of a group.
 ///
 /// Solutions differ in their fields, so tests never look at these. The answers are functions of the fields: cheap, without side
@@ -21,5 +23,30 @@ pub trait Inspect {
     /// group. The default is enough unless a restarted replica can have an outdated store that is not empty.
     fn is_behind(&self) -> bool {
         false
+    }
+
+    // The rest only explains failures, and decides no points.
+
+    /// Returns `Some` of `shardgroup_replica::leads` of its replica.
+    fn is_leader(&self) -> Option<bool> {
+        None
+    }
+    /// Returns `Some` of `shardgroup_replica::last_executed` of its replica. Without it, a failure rarely names a wrong step in a
+    /// group of several servers.
+    fn last_executed(&self) -> Option<u64> {
+        None
+    }
+    /// Returns `Some(true)` if its group no longer serves a shard, but keeps the data for another group, and else `Some(false)`.
+    fn sends(&self, _shard: u16) -> Option<bool> {
+        None
+    }
+    /// Returns whether its group waits for the data of a shard.
+    fn awaits(&self, _shard: u16) -> bool {
+        false
+    }
+    /// Returns the transactions that have locked a shard, or keys in it, while the group serves or sends it. Each is given by its client
+    /// and the number of that client's command, from 1. (Step 3)
+    fn lock_holders(&self, _shard: u16) -> Vec<(Address, u64)> {
+        Vec::new()
     }
 }

@@ -75,7 +75,7 @@ impl Lab for ShardedStore {
             ("shards", served.map(|shard| shard.to_string()).collect::<Vec<_>>().join(" ")),
         ];
         let fields = fields.map(|(name, value)| (name.to_owned(), value));
-        // Whether it leads its group is not part of `Inspect`.
+        // Whether it leads its group is optional in `Inspect`.
         Summary { fields: fields.into(), ready: (server.configuration() == 0).then_some(false) }
     }
 

@@ -12,6 +12,7 @@ mod lab;
 mod master_server;
 mod message;
 mod operator;
+mod picture;
 pub mod predicates;
 mod server;
 mod timer;

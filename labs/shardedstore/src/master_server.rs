@@ -35,7 +35,7 @@ impl MasterServer {
     }
 
     /// Returns a configuration that the server knows: the one with this number, or the latest.
-    fn configuration(&self, number: Option<u64>) -> Option<Configuration> {
+    pub(crate) fn configuration(&self, number: Option<u64>) -> Option<Configuration> {
         // Reading changes nothing, so a copy will do.
         let response = store(&self.replica).clone().execute(&MasterCommand::Get { number });
         let MasterResponse::Configuration(found) = response else { return None };

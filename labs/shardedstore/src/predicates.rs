@@ -3,6 +3,7 @@
 //! They compare servers as if each knew all that its group has decided, so they are for groups of one server. They skip one that
 //! [is behind](Inspect::is_behind).
 
+mod obstacles;
 mod progress;
 mod rules;
 mod situations;
@@ -19,6 +20,7 @@ use shardmaster::{SHARDS, shard_of};
 
 use crate::inspect::Inspect;
 
+pub(crate) use obstacles::obstacles;
 pub use progress::{guidance, layout_guidance};
 pub use rules::rules;
 

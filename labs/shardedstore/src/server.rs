@@ -128,4 +128,24 @@ impl Inspect for StoreServer {
     fn is_behind(&self) -> bool {
         shardgroup_replica::is_behind(&self.replica)
     }
+
+    fn is_leader(&self) -> Option<bool> {
+        Some(leads(&self.replica))
+    }
+
+    fn last_executed(&self) -> Option<u64> {
+        Some(last_executed(&self.replica))
+    }
+
+    fn sends(&self, shard: u16) -> Option<bool> {
+        Some(self.store().sends(shard))
+    }
+
+    fn awaits(&self, shard: u16) -> bool {
+        self.store().awaits(shard)
+    }
+
+    fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
+        Vec::from_iter(self.store().lock_holder(shard))
+    }
 }

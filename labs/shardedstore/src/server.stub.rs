@@ -103,4 +103,24 @@ impl Inspect for StoreServer {
     fn is_behind(&self) -> bool {
         shardgroup_replica::is_behind(&self.replica)
     }
+
+    fn is_leader(&self) -> Option<bool> {
+        Some(leads(&self.replica))
+    }
+
+    fn last_executed(&self) -> Option<u64> {
+        Some(last_executed(&self.replica))
+    }
+
+    fn sends(&self, shard: u16) -> Option<bool> {
+        None // Step 2, optional: failures then show it.
+    }
+
+    fn awaits(&self, shard: u16) -> bool {
+        false // Step 2, optional.
+    }
+
+    fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
+        Vec::new() // Step 3, optional.
+    }
 }

@@ -80,7 +80,7 @@ fn is_enough(view: &View<'_>, connected: &[Address], servers: u16) -> bool {
 }
 
 /// Returns the number of configurations that the shard master has confirmed to the operator.
-fn configurations(view: &View<'_>) -> u64 {
+pub(super) fn configurations(view: &View<'_>) -> u64 {
     let results = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
     results.unwrap_or_default().iter().filter(|result| **result == MasterResponse::Ok).count() as u64
 }

@@ -76,7 +76,7 @@ fn main() -> ExitCode {
             "cuts-values::shardedstore",
             || faulty::part(Mistake::CutsValues),
             "t12",
-            "went back from `",
+            "which no later command of a client writes",
         ),
     ])
 }

@@ -69,4 +69,19 @@ impl Inspect for Server {
     fn is_behind(&self) -> bool {
         self.0.is_behind()
     }
+    fn is_leader(&self) -> Option<bool> {
+        self.0.is_leader()
+    }
+    fn last_executed(&self) -> Option<u64> {
+        self.0.last_executed()
+    }
+    fn sends(&self, shard: u16) -> Option<bool> {
+        self.0.sends(shard)
+    }
+    fn awaits(&self, shard: u16) -> bool {
+        self.0.awaits(shard)
+    }
+    fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
+        self.0.lock_holders(shard)
+    }
 }

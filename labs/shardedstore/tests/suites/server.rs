@@ -128,4 +128,19 @@ impl Inspect for Server {
     fn is_behind(&self) -> bool {
         shardgroup_replica::is_behind(&self.raft)
     }
+    fn is_leader(&self) -> Option<bool> {
+        Some(shardgroup_replica::leads(&self.raft))
+    }
+    fn last_executed(&self) -> Option<u64> {
+        Some(shardgroup_replica::last_executed(&self.raft))
+    }
+    fn sends(&self, shard: u16) -> Option<bool> {
+        Some(self.store().sends(shard))
+    }
+    fn awaits(&self, shard: u16) -> bool {
+        self.store().awaits(shard)
+    }
+    fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
+        Vec::from_iter(self.store().lock_holder(shard))
+    }
 }

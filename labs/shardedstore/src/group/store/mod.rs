@@ -3,6 +3,7 @@
 //!
 //! `movement` is about shards that come and go (step 2), `transaction` about those that are locked (step 3).
 
+mod inspection;
 mod movement;
 mod shard;
 mod transaction;
