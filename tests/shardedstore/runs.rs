@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clientserver::{KvResponse, append_same_key_workload, different_keys_infinite_workload, simple_workload};
+use clientserver::{
+    KvCommand, KvResponse, append_same_key_workload, different_keys_infinite_workload, simple_workload,
+};
 use framework::Address;
-use framework::testing::Workload;
+use framework::testing::{View, Workload};
 use runner::Network;
 use shardedstore::{Design, MasterCommand, SHARDS, master, server, shard_of};
 use shardkit::{Cluster, SOON, get, put};
@@ -55,7 +57,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::unreliable(
                 9,
                 "repeated_movement",
-                "No client waits long, and each append is executed once, while shards move and messages are lost",
+                "No client waits long, and each append is executed once, while shards move, leaders change and messages are lost",
                 t09::<D>,
             )
             .points(30),
@@ -125,15 +127,16 @@ fn only_the_second<D: Design>(test: &mut RunTest, moved: usize) -> Result<(), Fa
         let response = KvResponse::GetResult { value: shard.to_string() };
         cluster.add_client(100 + shard, Workload::expecting([(get(&key(shard)), response)]))?;
     }
-    cluster.settle()?;
-    let answered: BTreeSet<u16> = cluster.run.inspect(|view| {
+    let readable = |view: &View<'_>| -> BTreeSet<u16> {
         let shards = (1..=SHARDS).filter(|shard| {
             view.worker(Address::client(100 + shard)).is_some_and(|worker| worker.result_count() == 1)
         });
         shards.collect()
-    });
+    };
     let expected: BTreeSet<u16> =
         (1..=SHARDS).filter(|shard| configuration.shards[&shard_of(&key(*shard), SHARDS)] == 2).collect();
+    cluster.settle_until(|view| readable(view).is_superset(&expected))?;
+    let answered = cluster.run.inspect(readable);
     check!(
         answered == expected,
         "all servers of group 1 have failed long after {configuration} began, so group 2 has to serve the shards {expected:?}; but \
@@ -185,8 +188,8 @@ fn t06<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
             cluster.run.network(|network| network.node(server, true));
         }
         cluster.run.run_for(secs(1))?;
+        cluster.run.check_waits(secs(5))?;
     }
-    cluster.run.check_waits(secs(5))?;
     cluster.check_progress(100)
 }
 
@@ -203,8 +206,8 @@ fn t07<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     for _ in 0..20 {
         cluster.run.run_for(secs(1))?;
         move_one(&mut cluster)?;
+        cluster.run.check_waits(secs(5))?;
     }
-    cluster.run.check_waits(secs(5))?;
     cluster.check_progress(100)
 }
 
@@ -213,6 +216,11 @@ fn t08<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
 }
 
 fn t09<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
+    repeated_movement::<D>(test)?;
+    churn::<D>(test)
+}
+
+fn repeated_movement<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let mut cluster = busy::<D>(test, Network::unreliable)?;
     for client in [11, 12] {
         cluster.add_client(client, append_same_key_workload(50))?;
@@ -222,8 +230,20 @@ fn t09<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     for _ in 0..30 {
         cluster.run.run_for(secs(1))?;
         move_one(&mut cluster)?;
+        cluster.run.check_waits(secs(10))?;
     }
-    cluster.run.check_waits(secs(10))?;
     cluster.check_progress(49)?;
+    linearizable(&cluster.run)
+}
+
+/// Clients append to the very shards that move, while leaders change.
+fn churn<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
+    let mut cluster = Cluster::<D>::joined(test, 2, Network::unreliable)?;
+    let clients = [cluster.talker(1)?, cluster.talker(2)?, cluster.talker(3)?];
+
+    cluster.churn(2, &clients, |index, number| KvCommand::Append {
+        key: format!("k-{}", index % 2 + 1),
+        value: format!("c{},{number};", index + 1),
+    })?;
     linearizable(&cluster.run)
 }

@@ -39,7 +39,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::unreliable(
                 7,
                 "repeated_movement",
-                "No client waits long while shards move and messages are lost",
+                "No client waits long while shards move, leaders change and messages are lost",
                 t07::<D>,
             )
             .points(20),
@@ -126,7 +126,7 @@ fn t03<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
         "the two groups cannot talk to each other, but client1 got {response:?} for a transaction on keys of both"
     );
     cluster.run.network(Network::heal);
-    cluster.settle()?;
+    cluster.settle_until(|view| view.workers().all(|client| client.result_count() == client.sent_count()))?;
     let response = cluster.run.response(&client);
     check!(
         response == Some(StoreResponse::Done),
@@ -185,5 +185,24 @@ fn t06<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
 }
 
 fn t07<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
-    repeated::<D>(test, Network::unreliable, true)
+    repeated::<D>(test, Network::unreliable, true)?;
+    churn::<D>(test)
+}
+
+/// Transactions work on the very shards that move, while leaders change.
+fn churn<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
+    let mut cluster = divided::<D>(test)?;
+    let mut clients = Vec::new();
+    for number in 1..=2 {
+        clients.push(cluster.run.add_interactive(Address::client(number), cluster.client())?);
+    }
+
+    cluster.churn(2, &clients, |index, number| {
+        let keys = [1, 2].map(|shard| format!("{}-{shard}", ["a", "b"][index]));
+        if number % 2 == 0 {
+            return StoreCommand::MultiGet { keys: keys.into() };
+        }
+        StoreCommand::MultiPut { values: keys.map(|key| (key.clone(), format!("{key}.{number}"))).into() }
+    })?;
+    Ok(cluster.run.check_linearizable(&store_specification())?)
 }

@@ -2,6 +2,7 @@
 //!
 //! It is **not** a harness (that is `testkit`), and has no tests of its own: the suites that use it test it.
 
+mod churn;
 mod cluster;
 pub mod guided;
 mod stages;
