@@ -83,10 +83,16 @@ impl Survey {
             }
             rows[node] = row;
 
-            if let (Some(layers), Some(repeats)) = (layers, &mut repeats) {
+            // Most events of a stall are heartbeats, and looking at all nodes after each would take most of the time.
+            let may_matter = last_change == number
+                || number == events.len()
+                || state.local(node).node.as_worker().is_some();
+            if let Some(layers) = layers.filter(|_| may_matter) {
                 let _noted = supervision.note_text(Activity::Predicate, SURVEY);
                 let obstacles = guard::catch(|| (layers.obstacles)(&state.view())).unwrap_or_default();
                 standing = continued(&standing, obstacles, number);
+            }
+            if let Some(repeats) = &mut repeats {
                 repeats.note(number, event, sent, rows[node].as_deref().unwrap_or_default());
             }
         }
@@ -94,7 +100,8 @@ impl Survey {
         standing.retain(|it| it.since <= lasting);
         standing.sort_by_key(|it| it.since);
         let onsets = Vec::from_iter(standing.iter().map(|it| it.since));
-        let repeated = repeats.map(|it| it.findings(&state.view(), stall)).unwrap_or_default();
+        let repeated =
+            repeats.map(|it| it.findings(&state.view(), stall, !standing.is_empty())).unwrap_or_default();
         let ending = Ending {
             event: events.len(),
             rows,

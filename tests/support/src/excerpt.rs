@@ -43,17 +43,17 @@ pub(crate) fn save(
     let mut trace = repeatable(test, run)?;
     let survey = survey(test, run, &trace);
     let ending = survey.as_ref().map(|survey| &survey.ending);
+    let settled = ending.and_then(|ending| ending.settled);
     let onsets = survey.as_ref().map_or(&[][..], |survey| &survey.onsets);
     let reach = reach(run, &trace.events);
     let wait = awaited(run).filter(|wait| wait.events.end <= reach);
 
-    let judged = reach.min(judged(&test.context.rules, run, wait.as_ref()));
+    let judged = reach.min(judged(&test.context.rules, run, wait.as_ref(), settled));
     let inquiry = Inquiry { onsets, ..inquiry(failure, &test.context, run.trace()) };
     let breaches = inquiry.breaches(trace.start.clone(), &trace.events[..judged]);
     let wrong = breaches.cause().map(|wrong| wrong.event);
 
     // A change long before the wait says less about it than its own start.
-    let settled = ending.and_then(|ending| ending.settled);
     let during_wait = settled.filter(|event| wait.as_ref().is_some_and(|wait| *event > wait.events.start));
     let end = ending.map_or(reach, |ending| reach.min(ending.event));
     let around = |event: Option<usize>| {
@@ -125,10 +125,12 @@ fn reach(run: &runner::Failure, events: &[Event]) -> usize {
 }
 
 /// The number of first events that the rules are asked about.
-fn judged(rules: &[Rule], run: &runner::Failure, wait: Option<&Awaited>) -> usize {
+fn judged(rules: &[Rule], run: &runner::Failure, wait: Option<&Awaited>, settled: Option<usize>) -> usize {
     let all = run.trace().len();
     match wait {
-        _ if rules.iter().all(Rule::is_windowed) => all,
+        _ if rules.iter().all(Rule::is_windowed) => {
+            wait.zip(settled).map_or(all, |(wait, settled)| wait.events.end.max(settled))
+        }
         Some(wait) if wait.events.start < REPEATED_MAX => {
             let since = run.trace().events().take(wait.events.end).last().map(|timed| timed.at);
             events_before(run, since.unwrap_or_default() + TIMEOUTS).max(JUDGED_MIN)

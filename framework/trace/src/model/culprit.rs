@@ -62,7 +62,7 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
-        if self.is_surveyed() && self.blocking_event().is_some() {
+        if self.is_surveyed() && file.ending().is_some_and(|ending| !ending.remarks.is_empty()) {
             return Some(Culprit::Stalled(Vec::new()));
         }
         if file.is_of_run() && (file.verdict.kind == "time-up" || self.command_chain().is_some()) {

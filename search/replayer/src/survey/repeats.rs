@@ -38,10 +38,17 @@ struct Fate {
     /// Its receivers during the last part of the stall, or else those of the last copies.
     receivers: BTreeSet<Address>,
     last_arrival: Option<usize>,
-    /// The first arrivals at a leader.
-    at_leader: Vec<usize>,
+    /// The first arrivals at each node while it leads.
+    at_leaders: BTreeMap<Address, Vec<usize>>,
     /// The last immediate answer during the last part of the stall.
     answer: Option<Payload>,
+}
+
+impl Fate {
+    /// An arrival at the latest leader among its present receivers.
+    fn suspect(&self) -> Option<usize> {
+        self.receivers.iter().filter_map(|receiver| self.at_leaders.get(receiver)?.last().copied()).max()
+    }
 }
 
 /// A message with its history.
@@ -86,8 +93,9 @@ impl Repeats {
         {
             fate.last_arrival = Some(number);
             let leads = row.iter().any(|column| column.name == Layers::LEADER && !column.text.is_empty());
-            if leads && fate.at_leader.len() < SUSPECT_ARRIVAL {
-                fate.at_leader.push(number);
+            let arrivals = fate.at_leaders.entry(event.node()).or_default();
+            if leads && arrivals.len() < SUSPECT_ARRIVAL {
+                arrivals.push(number);
             }
             if let Some((_, answer)) = sent.iter().rfind(|(to, _)| to == from && number > self.lasting) {
                 fate.answer = Some(answer.clone());
@@ -106,8 +114,9 @@ impl Repeats {
         }
     }
 
-    /// Describes the repeated messages between groups. Without any, it describes the last one, and a repeated request of a client.
-    pub(super) fn findings(&self, end: &View<'_>, stall: Stall) -> Findings {
+    /// Describes the repeated messages between groups. Without any, it describes the last one if the groups are blocked, and else a
+    /// repeated request of a client.
+    pub(super) fn findings(&self, end: &View<'_>, stall: Stall, is_blocked: bool) -> Findings {
         let in_groups =
             |nodes: &BTreeSet<Address>| nodes.iter().all(|it| (self.layers.group_of)(*it).is_some());
         let all = self.messages.iter().map(|((sender, message), fate)| Traced { sender, message, fate });
@@ -134,17 +143,20 @@ impl Repeats {
             let answer = between_groups.iter().find(|it| oldest.fate.answer.as_ref() == Some(it.message));
             return Findings {
                 sentences: repeated.iter().take(MESSAGES_MAX).map(|it| self.repetition(it, end)).collect(),
-                between_groups: answer.unwrap_or(oldest).fate.at_leader.last().copied(),
+                between_groups: answer.unwrap_or(oldest).fate.suspect(),
                 of_client: None,
             };
         }
 
+        if is_blocked {
+            let last = between_groups.iter().max_by_key(|it| it.fate.last_sent);
+            return Findings { sentences: vec![self.silence(last, end)], ..Findings::default() };
+        }
+
         let is_of_client = |it: &&Traced<'_>| it.fate.senders.iter().all(|node| end.worker(*node).is_some());
         let request = others.iter().filter(is_repeated).find(is_of_client);
-        let last = between_groups.iter().max_by_key(|it| it.fate.last_sent);
-        let mut sentences = vec![self.silence(last, end)];
-        sentences.extend(request.map(|it| self.repetition(it, end)));
-        let of_client = request.and_then(|it| it.fate.at_leader.last().copied());
+        let sentences = Vec::from_iter(request.map(|it| self.repetition(it, end)));
+        let of_client = request.and_then(|it| it.fate.suspect());
         Findings { sentences, between_groups: None, of_client }
     }
 

@@ -78,6 +78,12 @@ pub(super) fn locked_key_is_not_read(history: &History<'_>, event: usize) -> Opt
     done.stated().into_iter().find_map(|(key, stated)| {
         let shard = shard_of(&key, SHARDS);
         let owner = history.owners(*replied, shard).next().filter(|it| it.state.value(&key) == stated)?;
+        // A replica that lags behind has not seen the lock, and has made another mistake.
+        let replica = history.server(*replied, *server)?;
+        if replica.last_executed() < history.state(*replied, group_of(*server)?)?.last_executed() {
+            return None;
+        }
+
         let is_missed = |holder: &Operation| {
             history.has_result(*asked, holder)
                 && matches!(holder.write(&key), Some(Write::Put(own)) if !has_had(history, *replied, holder, &key, own))
