@@ -241,7 +241,7 @@ fn churn<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let mut cluster = Cluster::<D>::joined(test, 2, Network::unreliable)?;
     let clients = [cluster.talker(1)?, cluster.talker(2)?, cluster.talker(3)?];
 
-    cluster.churn(2, &clients, |index, number| KvCommand::Append {
+    cluster.churn(test, &clients, |index, number| KvCommand::Append {
         key: format!("k-{}", index % 2 + 1),
         value: format!("c{},{number};", index + 1),
     })?;

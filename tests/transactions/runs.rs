@@ -39,7 +39,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::unreliable(
                 7,
                 "repeated_movement",
-                "No client waits long while shards move, leaders change and messages are lost",
+                "No client waits long while shards move and messages are lost, and all finish when leaders change",
                 t07::<D>,
             )
             .points(20),
@@ -197,7 +197,7 @@ fn churn<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
         clients.push(cluster.run.add_interactive(Address::client(number), cluster.client())?);
     }
 
-    cluster.churn(2, &clients, |index, number| {
+    cluster.churn(test, &clients, |index, number| {
         let keys = [1, 2].map(|shard| format!("{}-{shard}", ["a", "b"][index]));
         if number % 2 == 0 {
             return StoreCommand::MultiGet { keys: keys.into() };

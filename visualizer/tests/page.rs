@@ -715,3 +715,16 @@ fn a_long_page_grows_linearly_and_reaches_every_step() {
     }
     page.was_quiet();
 }
+
+#[test]
+fn the_steps_of_an_embedded_protocol_are_folded_until_a_button_shows_them() {
+    let mut page = page!("fold");
+    let file = written(&page, &trace::sample::layered());
+    page.open(&file, "");
+
+    let listed = "[...document.querySelectorAll('#listed a')].map((a) => Number(a.dataset.step))";
+    for steps in [json!([0, 3, 4, 5]), json!([]), json!([0, 3, 4, 5])] {
+        assert_eq!(page.ask(listed), steps);
+        page.ask("document.querySelector('[data-action=unfilter]').click()");
+    }
+}

@@ -83,6 +83,16 @@ pub fn staged() -> TraceFile {
     named("staged")
 }
 
+/// The trace of [`violated`], as if its clients were a group, and their retries an embedded protocol. Its first two steps are folded.
+#[doc(hidden)]
+pub fn layered() -> TraceFile {
+    let mut file = violated();
+    let groups = serde_json::json!({ "client1": "clients", "client2": "clients" });
+    let layers = serde_json::json!({ "groups": groups, "embedded": ["Retry", "Write"], "applications": [] });
+    file.unknown.insert("layers".to_owned(), layers);
+    file
+}
+
 /// The trace of a handler that panics.
 pub fn panicked() -> TraceFile {
     named("panicked")

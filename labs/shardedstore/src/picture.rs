@@ -49,7 +49,7 @@ fn cell(server: &dyn Inspect, shard: u16) -> Cell {
     }
 }
 
-/// `client1's command 7 has shard 2+5`.
+/// `client1's command 7 has shards 2 and 5`.
 fn locks(server: &dyn Inspect) -> String {
     let mut held: BTreeMap<(Address, u64), Vec<String>> = BTreeMap::new();
     for shard in 1..=SHARDS {
@@ -59,7 +59,8 @@ fn locks(server: &dyn Inspect) -> String {
     }
 
     let texts = held.iter().map(|((client, number), shards)| {
-        format!("{client}'s command {number} has shard {}", shards.join("+"))
+        let noun = if shards.len() == 1 { "shard" } else { "shards" };
+        format!("{client}'s command {number} has {noun} {}", shards.join(" and "))
     });
     Vec::from_iter(texts).join(", ")
 }

@@ -99,9 +99,8 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
 /// The number of events after which the path of a search makes no more progress; `None` if it may still make some.
 fn stall_start(file: &TraceFile) -> Option<usize> {
     let repeating = match (file.verdict.kind.as_str(), file.verdict.round) {
-        // Without a cycle, the second half stands for one.
-        ("livelock", 0) => file.steps.len() / 2,
-        ("livelock" | "stuck" | "goal-lost", round) => round,
+        // Without a cycle, the trace of a livelock or a lost goal may end where the stall only begins.
+        ("livelock" | "goal-lost", round @ 1..) | ("stuck", round) => round,
         _ => return None,
     };
     (file.history.len() + file.steps.len()).checked_sub(repeating)

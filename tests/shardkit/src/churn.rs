@@ -6,7 +6,7 @@ use framework::testing::{Outcome, Predicate, View, Workload, guard};
 use framework::{Address, Client};
 use runner::{FailureKind, Interactive, Network};
 use shardedstore::{Design, Inspect as _, MasterCommand};
-use testkit::Failed;
+use testkit::{Failed, RunTest};
 
 use crate::cluster::{Cluster, SOON, put};
 
@@ -22,6 +22,8 @@ const BUSY: [u16; 2] = [1, 2];
 
 /// The clients from this number on are not disturbed.
 const BYSTANDERS: u16 = 10;
+/// The number of times that a wait may add such clients.
+const NUDGES: usize = 4;
 
 /// What happens while each client has one command.
 #[derive(Clone, Copy)]
@@ -47,7 +49,7 @@ const DISTURBANCES: [Disturbance; 5] = [
 ];
 
 impl<D: Design> Cluster<D> {
-    /// Disturbs two groups in each way, `times` times, while clients work on the shards 1 and 2. `command` gets the index of a client and
+    /// Disturbs two groups in each way, twice, while clients work on the shards 1 and 2. `command` gets the index of a client and
     /// the number of its command. Those with odd numbers are disturbed, and the others find out what has become of them.
     ///
     /// # Errors
@@ -56,7 +58,7 @@ impl<D: Design> Cluster<D> {
     #[doc(hidden)]
     pub fn churn<C: Client>(
         &mut self,
-        times: usize,
+        test: &RunTest,
         clients: &[Interactive<C>],
         command: impl Fn(usize, usize) -> C::Command,
     ) -> Result<(), Failed> {
@@ -65,8 +67,6 @@ impl<D: Design> Cluster<D> {
             self.command(MasterCommand::Move { shard, group: shard })?;
         }
 
-        self.add_bystanders()?;
-
         let mut number = 0;
         let mut send = |cluster: &mut Self| {
             number += 1;
@@ -74,28 +74,29 @@ impl<D: Design> Cluster<D> {
             Ok(all.try_for_each(|(index, client)| cluster.run.send(client, command(index, number)))?)
         };
 
-        let disturbed = DISTURBANCES.repeat(times).into_iter().flat_map(|it| [(it, 1), (it, 2)]);
+        let disturbed = DISTURBANCES.repeat(2).into_iter().flat_map(|it| [(it, 1), (it, 2)]);
         for round in disturbed.flat_map(|round| [Some(round), None]) {
             match round {
                 Some((disturbance, group)) => self.disturb(disturbance, group, &mut send)?,
                 None => send(self)?,
             }
             if !self.wait_for_results()? {
+                test.leave_undecided("progress after a failover (excused by Inspect::awaits_command)");
                 break;
             }
         }
         Ok(())
     }
 
-    /// Gives each group a client that now and then writes to a shard that stays. A new leader may need a command to commit older ones.
+    /// Gives each group a command of a new client, on a shard that stays.
     fn add_bystanders(&mut self) -> Result<(), Failed> {
         let configuration = self.configuration()?;
-        for group in BUSY {
-            let Some(shard) = configuration.shards_of(group).find(|shard| !BUSY.contains(shard)) else {
-                continue;
-            };
-            let writes = Workload::commands([put(&format!("idle-{shard}"), "v")]);
-            self.add_client(BYSTANDERS + group, writes.endless().every(ISOLATION))?;
+        let idle = |group| configuration.shards_of(group).find(|shard| !BUSY.contains(shard));
+        for shard in (1..=self.layout.groups).filter_map(idle) {
+            let is_free =
+                |number: &u16| self.run.inspect(|view| view.worker(Address::client(*number)).is_none());
+            let number = (BYSTANDERS..u16::MAX).find(is_free).unwrap_or_default();
+            self.add_client(number, Workload::commands([put(&format!("idle-{shard}"), "v")]))?;
         }
         Ok(())
     }
@@ -204,17 +205,32 @@ impl<D: Design> Cluster<D> {
         }
     }
 
-    /// Waits for the results of all clients. Returns `false` if a new leader waits for a command, which excuses a stall.
+    /// Waits for the results of all clients. A new leader may need a command to commit older ones, and then gets one. Returns `false`
+    /// if it still says so in the end, which excuses a stall.
     fn wait_for_results(&mut self) -> Result<bool, Failed> {
         let answered = Predicate::new("every client has its result", |view| match waiting(view).first() {
             Some(client) => Outcome::fails(format!("{client} still waits")).blaming(*client, "results"),
             None => Outcome::holds(),
         });
-        let Some(timeout) = self.wait(&answered, SOON)? else { return Ok(true) };
 
+        for _ in 0..NUDGES {
+            if self.wait(&answered, ISOLATION)?.is_none() {
+                return Ok(true);
+            }
+            if self.awaits_command() {
+                self.add_bystanders()?;
+            }
+        }
+
+        match self.wait(&answered, SOON)? {
+            Some(timeout) if !self.awaits_command() => Err(timeout.into()),
+            timeout => Ok(timeout.is_none()),
+        }
+    }
+
+    fn awaits_command(&self) -> bool {
         let awaits = |view: &View<'_>| view.nodes::<D::Server>().any(|(_, server)| server.awaits_command());
-        let is_excused = self.run.inspect(|view| guard::catch(|| awaits(view))).unwrap_or(true);
-        if is_excused { Ok(false) } else { Err(timeout.into()) }
+        self.run.inspect(|view| guard::catch(|| awaits(view))).unwrap_or(true)
     }
 }
 

@@ -88,12 +88,12 @@ fn span(places: impl Iterator<Item = Range<usize>>) -> Option<Range<usize>> {
     })
 }
 
-/// Follows a run that may have stalled to its end, or to the end of the wait that was too long.
+/// Follows a run that may have stalled to its end. If a wait was too long but is over, it follows the run until the limit.
 fn survey(test: &RunTest, run: &runner::Failure, trace: &Trace) -> Option<Survey> {
     let (end, events) = match run.kind() {
         _ if run.trace().left_out > 0 => return None,
-        FailureKind::Waited { wait, .. } if wait.answered || wait.until < run.at() => {
-            (wait.until, events_before(run, wait.until))
+        FailureKind::Waited { wait, limit } if wait.answered || wait.until < run.at() => {
+            (wait.since + *limit, events_before(run, wait.since + *limit))
         }
         FailureKind::Waited { .. } | FailureKind::TimeUp { .. } | FailureKind::CheckFailed { .. } => {
             (run.at(), trace.events.len())

@@ -72,6 +72,12 @@ impl RunTest {
         self
     }
 
+    /// Notes beside the test's result that it cannot decide whether a goal is always possible for this solution.
+    #[doc(hidden)]
+    pub fn leave_undecided(&self, goal: &str) {
+        self.context.note_undecided(goal, "always possible");
+    }
+
     /// The seed of the test; printed when it fails.
     pub fn seed(&self) -> u64 {
         self.context.seed

@@ -569,3 +569,16 @@ fn random_keys_break_nothing_live() {
     }
 }
 // END INSTRUCTOR ONLY
+
+#[test]
+fn the_steps_of_an_embedded_protocol_are_folded_until_a_key_shows_them() {
+    let mut app = app(sample::layered(), PLAIN);
+    press(&mut app, "Home .");
+    assert_eq!((app.session.step(), app.session.listed()), (3, vec![0, 3, 4, 5]));
+    assert!(screen(&mut app, 100, 30).contains("2 folded: F"));
+
+    press(&mut app, "F , ,");
+    assert_eq!((app.session.step(), app.session.listed().len()), (1, 6));
+    press(&mut app, "F");
+    assert_eq!(app.session.listed(), [0, 1, 3, 4, 5]);
+}

@@ -45,23 +45,28 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
 /// The changes that an event makes to a replicated application. The event itself is often only an acknowledgment.
 pub(super) fn executed(model: &Model, event: usize) -> Option<String> {
     let changes = model.application_changes(model.step_called(event));
-    let text = |change| change_text(model.pool(), change, 3 * VALUE_WIDTH);
+    let text = |change| change_text(model.pool(), change, 2 * VALUE_WIDTH);
     let mut texts = Vec::from_iter(changes.iter().take(CHANGES_MAX).map(text));
+
+    while texts.len() > 1 && texts.concat().len() > MESSAGE_MAX + 2 * VALUE_WIDTH {
+        texts.pop();
+    }
 
     let more = changes.len() - texts.len();
     texts.extend((more > 0).then(|| format!("and {more} more")));
-    (!texts.is_empty()).then(|| {
-        format!(
-            "in event {event}, the replicated store executes log entries, with these changes: {}",
-            texts.join(", ")
-        )
-    })
+    (!texts.is_empty()).then(|| format!("event {event} changes the replicated store: {}", texts.join(", ")))
 }
 
 /// Says that a trace ends before its run, and when the run has settled.
 pub(super) fn cut_off(model: &Model) -> Option<String> {
     let file = Some(model.file()).filter(|_| model.is_cut())?;
     let cut = format!("the run was longer, but the trace has only the first {} events", file.event_count());
+    if let Some(ending) = file.ending().filter(|ending| ending.event < file.search.found_len) {
+        return Some(format!(
+            "{cut}; \"the end\" is event {}, where the wait reaches its limit",
+            ending.event
+        ));
+    }
     Some(match file.ending().and_then(|ending| ending.settled) {
         Some(0) => format!("{cut}; the table never changes"),
         Some(event) => format!("{cut}; the table last changes in event {event}"),

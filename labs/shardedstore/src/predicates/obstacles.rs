@@ -37,7 +37,7 @@ fn of_groups(view: &View<'_>, running: BTreeMap<u16, Vec<&dyn Inspect>>) -> Vec<
 
     let mut obstacles = Vec::from_iter(groups.iter().filter_map(of_replication));
     for shard in 1..=SHARDS {
-        obstacles.extend(of_move(&groups, shard, all_are_up).filter(|_| latest > 0));
+        obstacles.extend(of_move(&groups, shard, latest, all_are_up).filter(|_| latest > 0));
         obstacles.extend(of_locks(view, &groups, shard));
     }
     for Group { number, state, .. } in groups.iter().filter(|group| group.state.configuration() < latest) {
@@ -72,24 +72,26 @@ fn of_replication(Group { number, servers, state }: &Group<'_>) -> Option<Obstac
     })
 }
 
-fn of_move(groups: &[Group<'_>], shard: u16, all_are_up: bool) -> Option<Obstacle> {
+fn of_move(groups: &[Group<'_>], shard: u16, latest: u64, all_are_up: bool) -> Option<Obstacle> {
     let find =
         |is: &dyn Fn(&dyn Inspect) -> bool| groups.iter().find(|group| is(group.state)).map(|it| it.number);
-    let sender = find(&|state| state.sends(shard) == Some(true));
     if let Some(owner) = find(&|state| state.serves(shard)) {
+        // A design may keep old copies for ever, which matters only if its group does not move on.
+        let blocked = find(&|state| state.sends(shard) == Some(true) && state.configuration() < latest)?;
         return Some(Obstacle {
-            condition: format!("group {} does not finish sending", sender?),
+            condition: format!("group {blocked} still keeps its old copy of"),
             object: format!("shard {shard}"),
             details: format!("group {owner} already serves that data"),
         });
     }
 
+    let sender = find(&|state| state.sends(shard) == Some(true));
     let receiver = find(&|state| state.awaits(shard));
     // The shard may rightly be with a group that is down.
     if !all_are_up && sender.is_none() && receiver.is_none() {
         return None;
     }
-    let is_lost = groups.iter().all(|group| group.state.sends(shard) == Some(false));
+    let is_lost = all_are_up && groups.iter().all(|group| group.state.sends(shard) == Some(false));
     let roles = [(sender, "keeps that data for the new owner"), (receiver, "waits for that data")];
     let roles = roles.iter().filter_map(|(group, role)| Some(format!("group {} {role}", (*group)?)));
     Some(Obstacle {

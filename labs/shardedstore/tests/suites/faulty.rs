@@ -1,11 +1,13 @@
 // INSTRUCTOR ONLY
 //! The reference with one mistake, for each explaining rule.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
+use clientserver::{AmoResponse, KvCommand, KvResponse};
 use framework::{Address, Client, Durable, Node};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use shardedstore::{
     Context, Design, Handout, Inspect, MasterServer, Message, Operator, SHARDS, StoreClient, StoreCommand,
     StoreResponse, StoreServer, Timer,
@@ -22,6 +24,20 @@ pub(crate) enum Mistake {
     /// A server shows only the last character of a value.
     CutsValues,
     TakesAnyReply,
+    IgnoresShards,
+    /// A server confirms shards that it does not take.
+    ConfirmsEarly,
+    /// Shards arrive without the responses to clients.
+    DropsResponses,
+    DropsLocks,
+    /// Any server answers a `Get` from its own store.
+    ReadsAlone,
+    /// A leader answers a `MultiGet` from its own store.
+    ReadsLocked,
+    /// A leader votes for a transaction before it has replicated the lock.
+    VotesEarly,
+    IgnoresCommits,
+    CommitsNothing,
 }
 
 /// The mistake of this process.
@@ -35,6 +51,12 @@ fn has(mistake: Mistake) -> bool {
 pub(crate) fn part(mistake: Mistake) -> Part {
     MISTAKE.get_or_init(|| mistake);
     crate::movement::part::<Faulty>()
+}
+
+/// The same for the suite of transactions.
+pub(crate) fn transactions(mistake: Mistake) -> Part {
+    MISTAKE.get_or_init(|| mistake);
+    crate::transactions::part::<Faulty>()
 }
 
 #[derive(Default)]
@@ -67,6 +89,74 @@ struct Server {
     kept: BTreeSet<u16>,
 }
 
+impl Server {
+    fn values(&self, keys: &BTreeSet<String>) -> BTreeMap<String, String> {
+        keys.iter().filter_map(|key| Some((key.clone(), self.value(key)?))).collect()
+    }
+
+    fn wrong_response(&self, command: &StoreCommand) -> Option<StoreResponse> {
+        match command {
+            StoreCommand::Single(KvCommand::Get { key }) if has(Mistake::ReadsAlone) => {
+                let found = self.value(key).map(|value| KvResponse::GetResult { value });
+                Some(StoreResponse::Single(found.unwrap_or(KvResponse::KeyNotFound)))
+            }
+            StoreCommand::MultiGet { keys } if has(Mistake::ReadsLocked) && self.is_leader()? => {
+                Some(StoreResponse::Values { values: self.values(keys) })
+            }
+            _ => None,
+        }
+    }
+
+    /// Makes the mistake with a message of another group. Returns whether the reference then gets it.
+    fn mishandle(&self, from: Address, order: &mut GroupCommand, ctx: &mut Context) -> bool {
+        match (MISTAKE.get(), order) {
+            (Some(Mistake::IgnoresShards), GroupCommand::Install { .. })
+            | (Some(Mistake::IgnoresCommits), GroupCommand::Commit { .. }) => return false,
+            (Some(Mistake::ConfirmsEarly), GroupCommand::Install { number, .. }) => {
+                ctx.send(from, Message::Order(GroupCommand::Installed { number: *number, by: 2 }));
+                return false;
+            }
+            (_, GroupCommand::Install { shards, .. }) => {
+                *shards = shards.iter().map(|(number, shard)| (*number, damaged(shard))).collect();
+            }
+            (Some(Mistake::VotesEarly), GroupCommand::Prepare { transaction, shard, keys })
+                if self.is_leader() == Some(true)
+                    && !self.server.is_behind()
+                    && self.serves(*shard)
+                    && self.lock_holders(*shard).is_empty() =>
+            {
+                let values = self.values(keys);
+                ctx.send(
+                    from,
+                    Message::Order(GroupCommand::Prepared {
+                        transaction: *transaction,
+                        shard: *shard,
+                        values,
+                    }),
+                );
+            }
+            (Some(Mistake::CommitsNothing), GroupCommand::Commit { values, .. }) => values.clear(),
+            _ => {}
+        }
+        true
+    }
+}
+
+fn damaged(shard: &Shard) -> Shard {
+    let lost = match MISTAKE.get() {
+        Some(Mistake::DropsData) => "",
+        Some(Mistake::DropsResponses) => "/data/latest",
+        Some(Mistake::DropsLocks) => "/lock",
+        _ => return shard.clone(),
+    };
+
+    let mut fields = json!(shard);
+    let empty = json!(Shard::default());
+    let (field, nothing) = fields.pointer_mut(lost).zip(empty.pointer(lost)).expect("a shard has the field");
+    field.clone_from(nothing);
+    serde_json::from_value(fields).expect("the fields are those of a shard")
+}
+
 impl Node for Server {
     type Message = Message;
     type Timer = Timer;
@@ -78,10 +168,15 @@ impl Node for Server {
     fn on_message(&mut self, from: Address, mut message: Message, ctx: &mut Context) {
         let keeps = has(Mistake::KeepsShards) || has(Mistake::CountsAgain);
         self.kept.extend((1..=SHARDS).filter(|shard| keeps && self.server.serves(*shard)));
-        if let Message::Order(GroupCommand::Install { shards, .. }) = &mut message
-            && has(Mistake::DropsData)
+        if let Message::Order(order) = &mut message
+            && !self.mishandle(from, order, ctx)
         {
-            *shards = shards.keys().map(|shard| (*shard, Shard::default())).collect();
+            return;
+        }
+        if let Message::Request(request) = &message
+            && let response @ Some(_) = self.wrong_response(&request.command)
+        {
+            return ctx.send(from, Message::Reply(AmoResponse { sequence: request.sequence, response }));
         }
         self.server.on_message(from, message, ctx);
     }
@@ -105,6 +200,22 @@ impl Inspect for Server {
     fn value(&self, key: &str) -> Option<String> {
         let value = self.server.value(key)?;
         Some(if has(Mistake::CutsValues) { value.chars().last().into_iter().collect() } else { value })
+    }
+    fn awaits_command(&self) -> bool {
+        self.server.awaits_command()
+    }
+    fn is_leader(&self) -> Option<bool> {
+        self.server.is_leader()
+    }
+    fn last_executed(&self) -> Option<u64> {
+        // Rules judge a group of one server without it.
+        self.server.last_executed().filter(|_| !has(Mistake::KeepsShards) && !has(Mistake::DropsData))
+    }
+    fn sends(&self, shard: u16) -> Option<bool> {
+        self.server.sends(shard)
+    }
+    fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
+        self.server.lock_holders(shard)
     }
 }
 

@@ -13,6 +13,7 @@ mod faulty;
 mod movement;
 mod paxos;
 mod server;
+mod stalls;
 #[path = "../../../../tests/transactions.rs"]
 #[expect(dead_code, reason = "the suite has a `main` of its own")]
 mod transactions;
@@ -77,6 +78,60 @@ fn main() -> ExitCode {
             || faulty::part(Mistake::CutsValues),
             "t12",
             "which no later command of a client writes",
+        ),
+        Case::explained(
+            "confirms-early::shardedstore",
+            || faulty::part(Mistake::ConfirmsEarly),
+            "t03",
+            "dropped shard 1",
+        ),
+        Case::explained(
+            "drops-responses::shardedstore",
+            || faulty::part(Mistake::DropsResponses),
+            "t09",
+            "again, for client",
+        ),
+        Case::explained(
+            "reads-alone::shardedstore",
+            || faulty::part(Mistake::ReadsAlone),
+            "t02",
+            "as if `key-",
+        ),
+        Case::explained(
+            "drops-locks::transactions",
+            || faulty::transactions(Mistake::DropsLocks),
+            "t15",
+            "without the lock that",
+        ),
+        Case::explained(
+            "reads-locked::transactions",
+            || faulty::transactions(Mistake::ReadsLocked),
+            "t01",
+            "while that key is locked",
+        ),
+        Case::explained(
+            "votes-early::transactions",
+            || faulty::transactions(Mistake::VotesEarly),
+            "t07",
+            "has executed no entry that locks",
+        ),
+        Case::explained(
+            "commits-nothing::transactions",
+            || faulty::transactions(Mistake::CommitsNothing),
+            "t02",
+            "without writing `y`",
+        ),
+        Case::judged(
+            "ignores-shards::shardedstore",
+            || faulty::part(Mistake::IgnoresShards),
+            Some("t02"),
+            stalls::of_a_move,
+        ),
+        Case::judged(
+            "ignores-commits::transactions",
+            || faulty::transactions(Mistake::IgnoresCommits),
+            Some("t02"),
+            stalls::of_a_lock,
         ),
     ])
 }

@@ -150,7 +150,7 @@ impl Repeats {
 
         if is_blocked {
             let last = between_groups.iter().max_by_key(|it| it.fate.last_sent);
-            return Findings { sentences: vec![self.silence(last, end)], ..Findings::default() };
+            return Findings { sentences: vec![self.silence(last, end, stall)], ..Findings::default() };
         }
 
         let is_of_client = |it: &&Traced<'_>| it.fate.senders.iter().all(|node| end.worker(*node).is_some());
@@ -169,6 +169,9 @@ impl Repeats {
         );
         match &fate.answer {
             Some(answer) => format!("repeated: {sends}, although it is answered with {}", text(answer)),
+            None if self.may_be_answered(sender, fate) => {
+                format!("repeated: {sends}; at the end, its handler sends no immediate answer")
+            }
             None if fate.last_arrival > Some(self.lasting) => {
                 format!("unanswered: {sends}; at the end it arrives, but its handler sends nothing back")
             }
@@ -176,17 +179,31 @@ impl Repeats {
         }
     }
 
+    /// Whether the receivers of a message still send its sender anything else. They may answer only once it is replicated.
+    fn may_be_answered(&self, sender: &str, fate: &Fate) -> bool {
+        let mut recent =
+            self.messages.values().filter(|it| it.last_sent > self.lasting && !std::ptr::eq(*it, fate));
+        recent.any(|other| {
+            !other.senders.is_disjoint(&fate.receivers)
+                && other.receivers.iter().any(|it| self.party(*it) == sender)
+        })
+    }
+
     /// Says that no group repeats a message. `last` is the last one that a group has sent.
-    fn silence(&self, last: Option<&Traced<'_>>, end: &View<'_>) -> String {
-        match last {
-            None => "no group ever sends a message to a group".to_owned(),
-            Some(Traced { sender, message, fate }) if fate.last_sent <= self.lasting => format!(
-                "no group sends a message to a group after event {}, in which {sender} sends {} to {}",
-                fate.last_sent,
-                text(message),
-                self.receivers(fate, end)
-            ),
-            Some(_) => "no group keeps repeating a message to a group".to_owned(),
+    fn silence(&self, last: Option<&Traced<'_>>, end: &View<'_>, stall: Stall) -> String {
+        let path = if matches!(stall, Stall::Run(_)) { "run" } else { "trace" };
+        let Some(Traced { sender, message, fate }) = last else {
+            return format!("no group sends a message to a group in this {path}");
+        };
+
+        let sends = format!("{sender} sends {} to {}", text(message), self.receivers(fate, end));
+        if fate.last_sent <= self.lasting {
+            format!(
+                "the groups fall silent: their last message in this {path} is that of event {}, where {sends}",
+                fate.last_sent
+            )
+        } else {
+            format!("the groups keep sending new messages; in event {}, {sends}", fate.last_sent)
         }
     }
 

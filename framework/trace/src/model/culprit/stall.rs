@@ -35,7 +35,7 @@ impl Model {
         if let Some(whole) = self.with_earlier_steps() {
             return whole.stalls();
         }
-        if self.is_surveyed() {
+        if self.is_surveyed() || self.layers().is_some() && file.verdict.kind == "livelock" {
             return Vec::new();
         }
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
@@ -105,7 +105,8 @@ impl Model {
         // A run may wait for a node that is cut off, whereas a livelock has to progress without it.
         let counts =
             |id| !self.is_stale(id) && (file.verdict.kind != "livelock" || is_active(&self.message(id).to));
-        let end = chain.and_then(|chain| self.dead_end(&chain, counts));
+        let end =
+            chain.and_then(|chain| self.dead_end(&chain, |id| counts(id) && !self.is_embedded_message(id)));
         if let Some(end) = end.filter(|end| lost.iter().all(|lost| value(lost) != value(end))) {
             unanswered.retain(|stall| kind(stall) != kind(&end));
             // A message to a node that is cut off says less than one that is ignored.

@@ -37,6 +37,11 @@ fn group(name: &str, mut replicas: Vec<Block>) -> Vec<Block> {
     let mut same = Vec::from_iter(replicas.extract_if(.., |block| state(&block[0]) == common));
     let mut head = same.swap_remove(same.iter().position(|block| block[0].acts).unwrap_or(0));
 
+    // A replica that catches up changes nothing for its group.
+    if !same.is_empty() && !leads(head[0].row.as_ref()) {
+        head[0].before = None;
+    }
+
     let address = std::mem::replace(&mut head[0].label, name.to_owned());
     let leaders = same.iter().map(|block| &block[0]).filter(|entry| leads(entry.row.as_ref()));
     let others = Vec::from_iter(leaders.map(|entry| entry.label.clone()));

@@ -102,3 +102,28 @@ fn at_any_width_no_text_is_cut_and_the_named_cell_is_shown() {
         [56, 72].map(|width| text(&model.picture(0, Room { width, ..ROOM }))).join("\n\n")
     );
 }
+
+#[test]
+fn a_replica_has_its_own_row_only_if_it_differs_from_its_group() {
+    let table = |view: fn(u64) -> u64| {
+        let leader = |node| if node == 3 { "yes" } else { "" };
+        let mut file = with_rows(|node| Row::new().text("view", view(node)).text("leader", leader(node)));
+        file.unknown.insert("layers".to_owned(), sample::layered().unknown["layers"].clone());
+        Vec::from_iter(text(&Model::new(file).picture(0, ROOM)).split_whitespace()).join(" ")
+    };
+    assert_eq!(table(|_| 7), "at the start view leader server1 7 clients 7 client2");
+    assert_eq!(table(|node| node), "at the start view leader server1 1 clients 3 client2 client1 2");
+}
+
+#[test]
+fn the_end_of_a_stall_belongs_to_one_path() {
+    let mut file = with_rows(|_| Row::new().text("view", 1));
+    let row = Column::all_of(&Row::new().text("view", 9)).to_vec();
+    file.set_ending(Some(Ending { rows: vec![Some(row), None, Some(Vec::new())], ..Ending::default() }));
+
+    let table = text(&Model::new(file.clone()).picture_at_end(&file.ending().unwrap(), ROOM));
+    assert_eq!(Vec::from_iter(table.split_whitespace()).join(" "), "at the end view client1 down server1 9");
+
+    file.steps.pop();
+    assert_eq!(file.ending(), None);
+}

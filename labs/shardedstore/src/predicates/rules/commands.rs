@@ -81,6 +81,21 @@ impl fmt::Display for Operation {
 }
 
 impl Completion {
+    /// Whether the result is of a kind that the command can have.
+    pub(super) fn has_fitting_result(&self) -> bool {
+        match (&self.operation.command, &self.result) {
+            (StoreCommand::Single(command), StoreResponse::Single(result)) => matches!(
+                (command, result),
+                (KvCommand::Get { .. }, KvResponse::GetResult { .. } | KvResponse::KeyNotFound)
+                    | (KvCommand::Put { .. }, KvResponse::PutOk)
+                    | (KvCommand::Append { .. }, KvResponse::AppendResult { .. })
+            ),
+            (StoreCommand::MultiGet { .. }, StoreResponse::Values { .. })
+            | (StoreCommand::MultiPut { .. } | StoreCommand::Swap { .. }, StoreResponse::Done) => true,
+            _ => false,
+        }
+    }
+
     /// The keys whose values the result states, with these values.
     pub(super) fn stated(&self) -> Vec<(String, Option<String>)> {
         let stated = |key: String| {

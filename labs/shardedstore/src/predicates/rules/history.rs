@@ -131,6 +131,13 @@ impl<'a> History<'a> {
         Some(Step { event, server, group, before: self.state(event - 1, group)?, after })
     }
 
+    /// The step of a replica that does not say how much it has executed, and so may lag behind its group.
+    pub(super) fn unordered_step(&self, event: usize) -> Option<Step<'a>> {
+        let server = self.path.event(event).node();
+        let after = self.server(event, server).filter(|it| it.last_executed().is_none())?;
+        Some(Step { event, server, group: group_of(server)?, before: self.server(event - 1, server)?, after })
+    }
+
     pub(super) fn steps(&self, events: RangeInclusive<usize>) -> impl DoubleEndedIterator<Item = Step<'a>> {
         events.filter(|event| *event > self.path.first()).filter_map(|event| self.step(event))
     }

@@ -111,7 +111,7 @@ pub(super) fn finished_transaction_takes_no_lock(history: &History<'_>, event: u
         };
         let past = match unlocked {
             Some(unlocked) if history.has_result(event, &holder) || has_written(&unlocked) => {
-                format!("is over, and had released that lock in event {}", unlocked.event)
+                format!("is decided, and had released that lock in event {}", unlocked.event)
             }
             _ if history.has_result(event, &holder) => "already has its result".to_owned(),
             _ => return None,

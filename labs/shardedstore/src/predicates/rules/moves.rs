@@ -109,12 +109,13 @@ pub(super) fn shard_is_kept(history: &History<'_>, event: usize) -> Option<Breac
         return Some(breach);
     }
 
-    let last = history.received(step.server, event).next();
-    Some(match last.filter(|_| step.before.configuration() == step.after.configuration()) {
+    // Of several messages, it is not known which one this step executes.
+    let released = history.release(event, shard).map_or(event, |release| release.event);
+    let since = Vec::from_iter(history.received(step.server, event).filter(|it| it.sent > released));
+    Some(match since.first().filter(|last| since.iter().all(|it| it.message == last.message)) {
         Some(Received { from, message, sent }) => {
-            let text = quoted(message);
-            let reason = format!("{dropped}; its last message from another group was {text} from {from}");
-            Breach::at(event, reason).or_sender(sent)
+            let reason = format!("{dropped}; before that, {from} had sent it {}", quoted(message));
+            Breach::at(event, reason).or_sender(*sent)
         }
         None => Breach::at(event, dropped),
     })

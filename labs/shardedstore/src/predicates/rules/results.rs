@@ -8,7 +8,14 @@ use super::history::History;
 use crate::design::group_of;
 
 pub(super) fn reply_is_fresh(history: &History<'_>, event: usize) -> Option<Breach> {
-    let Completion { operation, asked, replied, .. } = history.completion(event)?;
+    let done = history.completion(event)?;
+    let Completion { ref operation, asked, replied, .. } = done;
+    if replied >= asked && !done.has_fitting_result() {
+        let reason =
+            format!("the result that was accepted for {operation} is that of another kind of command");
+        return Some(Breach::at(event, reason).or_sender(replied));
+    }
+
     let reason = format!(
         "{} accepted for its command {} a reply that was sent before that command",
         operation.client, operation.number
@@ -40,11 +47,12 @@ fn foreign_result(history: &History<'_>, done: &Completion, until: usize) -> Opt
         let held = Vec::from_iter(owners.iter().flatten().map(|owner| owner.state.value(&key)));
         owners.last()?.filter(|_| !held.contains(&stated))?;
 
-        let mut writers = history.operations_between(*asked, until)?;
+        let mut writers = history.operations_between(*asked, until - 1)?;
         writers.retain(|it| it.write(&key).is_some());
         let is_alone = writers.iter().all(|it| it.client == operation.client && it.number <= operation.number);
         let writes = Vec::from_iter(writers.iter().filter_map(|it| it.write(&key)));
-        if !is_alone && may_be_hidden(stated.as_deref().unwrap_or_default(), &writes, &held) {
+        // If the shard was on its way at first, its value before these writes is not known.
+        if !is_alone && (owners[0].is_none() || may_be_hidden(stated.as_deref().unwrap_or_default(), &writes, &held)) {
             return None;
         }
 

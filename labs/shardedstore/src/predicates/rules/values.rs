@@ -89,7 +89,7 @@ pub(super) fn arrive(history: &History<'_>, event: usize, writes: Writes) -> Opt
 
 /// While a group serves a shard, its values only move on.
 pub(super) fn stay(history: &History<'_>, event: usize, writes: Writes) -> Option<Breach> {
-    let step = history.step(event)?;
+    let step = history.step(event).or_else(|| history.unordered_step(event))?;
     let recent = history.operations(event, RECENT)?;
 
     let kept = keys(&recent).into_iter().filter(|key| step.keeps(shard_of(key, SHARDS)));

@@ -164,7 +164,7 @@
   $('legend').append(...data.legend.map(([sign, meaning]) => make('span', '', make('strong', '', sign), ' ' + meaning)));
   const buttons = [['first', '|◀'], ['back', '◀'], ['next', '▶'], ['last', '▶|'], ['violation', '✗'], ['walk', '↖'],
     ['find', '/'], ['filter', '▽'], ['compare', '='], ['watch', '+'], ['lecture', 'lecture'], ['help', '?']];
-  if (data.folded.length) buttons.splice(-2, 0, ['unfilter', 'fold / unfold']);
+  if (data.folded.length) buttons.splice(-2, 0, ['unfilter', 'fold / unfold ' + data.folded.length + ' steps']);
   for (const [name, sign] of buttons) {
     const [, names, title] = data.actions.find(([other]) => other === name);
     const button = make('button', '', sign);
