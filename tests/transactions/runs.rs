@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use framework::Address;
-use runner::Network;
+use runner::{Network, Scope};
 use shardedstore::predicates::store_specification;
 use shardedstore::{Design, MasterCommand, SHARDS, StoreCommand, StoreParser, StoreResponse, StoreWorkload};
 use shardkit::{Cluster, SOON};
@@ -195,6 +195,14 @@ fn churn<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let mut clients = Vec::new();
     for number in 1..=2 {
         clients.push(cluster.run.add_interactive(Address::client(number), cluster.client())?);
+    }
+
+    // Some messages between the groups arrive after their transaction is over.
+    let [first, second] = [1, 2].map(|group| cluster.layout.group(group));
+    for (from, to) in first.iter().flat_map(|a| second.iter().flat_map(move |b| [(*a, *b), (*b, *a)])) {
+        cluster
+            .run
+            .network(|network| network.hold_back(Scope::Link(from, to), 0.1, Duration::from_millis(300)));
     }
 
     cluster.churn(test, &clients, |index, number| {

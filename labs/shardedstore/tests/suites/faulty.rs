@@ -198,7 +198,8 @@ impl Inspect for Server {
         self.server.serves(shard) || self.kept.contains(&shard)
     }
     fn value(&self, key: &str) -> Option<String> {
-        let value = self.server.value(key)?;
+        // This also stands for a solution that has not written the method.
+        let value = self.server.value(key).filter(|_| !has(Mistake::KeepsShards))?;
         Some(if has(Mistake::CutsValues) { value.chars().last().into_iter().collect() } else { value })
     }
     fn awaits_command(&self) -> bool {

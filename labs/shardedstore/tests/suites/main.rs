@@ -82,7 +82,7 @@ fn main() -> ExitCode {
         Case::explained(
             "confirms-early::shardedstore",
             || faulty::part(Mistake::ConfirmsEarly),
-            "t03",
+            "t02",
             "dropped shard 1",
         ),
         Case::explained(
@@ -106,7 +106,7 @@ fn main() -> ExitCode {
         Case::explained(
             "reads-locked::transactions",
             || faulty::transactions(Mistake::ReadsLocked),
-            "t01",
+            "t08",
             "while that key is locked",
         ),
         Case::explained(

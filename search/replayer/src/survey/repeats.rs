@@ -154,7 +154,8 @@ impl Repeats {
         }
 
         let is_of_client = |it: &&Traced<'_>| it.fate.senders.iter().all(|node| end.worker(*node).is_some());
-        let request = others.iter().filter(is_repeated).find(is_of_client);
+        let can_arrive = |it: &&Traced<'_>| it.fate.receivers.iter().any(|node| end.is_up(*node));
+        let request = others.iter().filter(is_repeated).filter(can_arrive).find(is_of_client);
         let sentences = Vec::from_iter(request.map(|it| self.repetition(it, end)));
         let of_client = request.and_then(|it| it.fate.suspect());
         Findings { sentences, between_groups: None, of_client }

@@ -6,6 +6,7 @@ use shardmaster::{SHARDS, shard_of};
 
 use super::commands::{Completion, Operation, Write, quoted, shown};
 use super::history::{History, Owner, Received, Step};
+use super::values;
 use crate::design::group_of;
 use crate::inspect::Inspect;
 
@@ -69,6 +70,7 @@ fn has_had(history: &History<'_>, event: usize, transaction: &Operation, key: &s
     };
     let owners = history.ownership(asked..=event, shard_of(key, SHARDS));
     owners.iter().flatten().any(|owner| owner.state.value(key).is_some_and(|held| held.starts_with(value)))
+        || !values::are_reported(history, event)
 }
 
 pub(super) fn locked_key_is_not_read(history: &History<'_>, event: usize) -> Option<Breach> {

@@ -5,6 +5,7 @@ use shardmaster::{SHARDS, shard_of};
 
 use super::commands::{Completion, Write, shown};
 use super::history::History;
+use super::values;
 use crate::design::group_of;
 
 pub(super) fn reply_is_fresh(history: &History<'_>, event: usize) -> Option<Breach> {
@@ -45,7 +46,7 @@ fn foreign_result(history: &History<'_>, done: &Completion, until: usize) -> Opt
         let shard = shard_of(&key, SHARDS);
         let owners = history.ownership(wait.clone(), shard);
         let held = Vec::from_iter(owners.iter().flatten().map(|owner| owner.state.value(&key)));
-        owners.last()?.filter(|_| !held.contains(&stated))?;
+        owners.last()?.filter(|_| !held.contains(&stated) && values::are_reported(history, until))?;
 
         let mut writers = history.operations_between(*asked, until - 1)?;
         writers.retain(|it| it.write(&key).is_some());

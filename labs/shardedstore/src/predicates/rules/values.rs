@@ -63,6 +63,13 @@ fn keys(operations: &[Operation]) -> BTreeSet<String> {
     operations.iter().flat_map(|operation| operation.command.keys()).collect()
 }
 
+/// Whether any key has a value after an event. If none has, the student may not have written `Inspect::value` yet.
+pub(super) fn are_reported(history: &History<'_>, event: usize) -> bool {
+    let has_value =
+        |key: &String| history.owners(event, shard_of(key, SHARDS)).any(|it| it.state.value(key).is_some());
+    keys(&history.operations(event, RECENT).unwrap_or_default()).iter().any(has_value)
+}
+
 /// A shard arrives with the values that it has left with.
 pub(super) fn arrive(history: &History<'_>, event: usize, writes: Writes) -> Option<Breach> {
     let step = history.step(event)?;
