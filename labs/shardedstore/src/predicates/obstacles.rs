@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use framework::Node;
 use framework::testing::View;
 use framework::testing::picture::Obstacle;
-use shardmaster::SHARDS;
+use shardmaster::{MasterResponse, SHARDS};
 
-use super::progress::configurations;
-use crate::design::group_of;
+use crate::design::{OPERATOR, group_of};
 use crate::inspect::Inspect;
 
 /// A group of which a server is up.
@@ -45,6 +44,12 @@ fn of_groups(view: &View<'_>, running: BTreeMap<u16, Vec<&dyn Inspect>>) -> Vec<
         obstacles.push(plain(&format!("group {number} does not begin"), next));
     }
     obstacles
+}
+
+/// Returns the number of configurations that the shard master has confirmed to the operator.
+pub(super) fn configurations(view: &View<'_>) -> u64 {
+    let results = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
+    results.unwrap_or_default().iter().filter(|result| **result == MasterResponse::Ok).count() as u64
 }
 
 fn progress(server: &dyn Inspect) -> impl Ord + use<> {

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use framework::testing::{Guidance, Healing, Outcome, View};
 use framework::{Address, Node};
 use shardgroup::StoreCommand;
-use shardmaster::{MasterCommand, MasterResponse, SHARDS};
+use shardmaster::{MasterCommand, SHARDS};
 
 use super::list;
+use super::obstacles::configurations;
 use super::situations::{observe, served};
 use crate::design::{Design, Layout, OPERATOR, group_servers, master};
 use crate::drawn;
@@ -77,12 +78,6 @@ fn is_enough(view: &View<'_>, connected: &[Address], servers: u16) -> bool {
         && view.workers().all(|client| {
             client.address() == OPERATOR || client.is_done() || connected.contains(&client.address())
         })
-}
-
-/// Returns the number of configurations that the shard master has confirmed to the operator.
-pub(super) fn configurations(view: &View<'_>) -> u64 {
-    let results = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
-    results.unwrap_or_default().iter().filter(|result| **result == MasterResponse::Ok).count() as u64
 }
 
 /// Every shard is served in the latest configuration. It is not required once a client has sent a transaction: a move may wait for
