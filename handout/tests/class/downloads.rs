@@ -60,7 +60,12 @@ fn a_download_becomes_a_gradebook() {
     fs::write(class.path("out/marks.toml"), marks).unwrap();
     let (code, printed) = shell(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
     assert!(printed.contains("no longer among the submissions: eve"), "{printed}");
-    assert!(code == 1 && printed.contains("flagged for review: 1\n  eve is no longer among"), "{printed}");
+    assert!(
+        code == 1 && printed.contains("flagged for review: 2\n  Eve: the computed grade fell"),
+        "{printed}"
+    );
+    assert!(printed.contains("\n  eve is no longer among"), "{printed}");
+    let marks = format!("{marks}[[zero_if_absent]]\nsubmissions = ['5']\n");
     fs::write(class.path("out/marks.toml"), format!("{marks}[[reviewed]]\nreasons = ['eve is no longer']\n"))
         .unwrap();
     // The late policy needs Cyd's punctual attempt, and nothing is graded twice.

@@ -123,7 +123,7 @@ fn a_small_class_gets_what_it_earns() {
     let since = class.path("out").display().to_string();
     let output =
         class.grade("compared", &["--seed", "7", "--tests", "t02", "--since", &since]).output().unwrap();
-    let told = "since the earlier grading, `--seed` was `none` and is `7`\ngrades changed: 0\n";
+    let told = "since the earlier grading, `--seed` was `none` and is `7`\nsuites that count: echo 100% (41 points)\ngrades changed: 0\n";
     assert!(text(&output).contains(told), "{}", text(&output));
     let page = fs::read_to_string(class.path("compared/index.html")).unwrap();
     assert!(page.contains("Since the earlier grading, `--seed` was `none` and is `7`."), "{page}");
