@@ -76,6 +76,8 @@ fn a_download_becomes_a_gradebook() {
     );
     assert!(read("out/grades.csv").ends_with("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\nEve,0,41,no submission,,,,,,\n"));
     assert!(read("out/submissions/cyd_3/results.json").contains(r#""score": 36.9"#));
+    // An answer to a fall holds for the points that the flag has shown.
+    succeeds(here, r#""$HANDOUT" mark out --strict"#);
     succeeds(here, r#""$HANDOUT" mark out --out-of 100 --column Lab --strict"#);
     assert_eq!(
         read("out/gradebook.csv"),
