@@ -61,7 +61,7 @@ pub fn students_files(root: &Path, files: impl Iterator<Item = String>) -> BTree
     files.filter(is_own).collect()
 }
 
-/// Whether a file belongs to the embedded protocol. Every step of the application passes through it, so that is no evidence against it.
+/// Whether a file belongs to the embedded protocol. Every step of the application passes through it, so having run does not make it suspect.
 pub(crate) fn is_embedded(model: &Model, file: &str) -> bool {
     model.layers().is_some() && file.starts_with("labs/") && !is_of_lab(file, &model.file().origin.lab)
 }

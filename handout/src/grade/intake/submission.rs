@@ -198,7 +198,7 @@ impl Submission {
         Ok(Content { tree, ..content })
     }
 
-    /// Gives each single file that is no skeleton the path of its only namesake among some `earlier` files.
+    /// Gives each single file that is not a skeleton the path of the one `earlier` file with its name.
     fn placed_like(&self, earlier: &Files, course: &Course) -> Self {
         let mut placed = self.clone();
         for name in placed.uploads.iter_mut().map(|upload| &mut upload.label.file) {

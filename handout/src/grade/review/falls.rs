@@ -32,7 +32,7 @@ pub(crate) struct Baselines {
 /// A grade, and what it was computed from.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Standing {
-    /// The share of the maximum, so that a new scale is no fall.
+    /// The share of the maximum, so that a new scale does not count as a fall.
     share: f64,
     work: Option<Work>,
     /// The keys of the student's team in the roster.

@@ -14,7 +14,7 @@ pub(crate) struct Student {
     pub(crate) computed: f64,
     /// The cell of the gradebook, or without a roster the points. Every report shows this.
     pub(crate) grade: Option<String>,
-    /// The grade before a fall that nobody has explained or accepted.
+    /// The grade before a fall that is neither explained nor accepted.
     pub(crate) fallen_from: Option<f64>,
     /// Whether the submission is late.
     pub(crate) is_late: bool,

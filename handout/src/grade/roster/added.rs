@@ -14,7 +14,7 @@ use super::{Roster, column};
 pub(super) struct Added {
     /// The headings by position.
     pub(super) headings: BTreeMap<usize, String>,
-    /// These include students whom the export lacks, since it may cover only one section.
+    /// These include students who are missing from the export, since it may cover only one section.
     students: Vec<Record>,
 }
 
@@ -79,7 +79,7 @@ impl Added {
 }
 
 impl Record {
-    /// Finds the student by an ID under the same heading. Any other ID, or else the name, counts only where there is no such column,
+    /// Finds the student by an ID under the same heading. Any other ID, or else the name, counts only if that column is missing,
     /// since a number from another system or a name may be somebody else's.
     fn row(&self, table: &Table, index: &Index) -> Option<usize> {
         let only = |rows: Vec<usize>| (rows.len() == 1).then(|| rows[0]);

@@ -27,7 +27,7 @@ pub(crate) struct History {
     /// The hashes of the cells of all exports. An empty cell in one that comes again was not emptied by a person.
     #[serde(default)]
     exports: BTreeSet<String>,
-    /// What the platform's late policy last made of each late student's grade.
+    /// The platform's last deduction from each student's grade.
     #[serde(default)]
     deductions: BTreeMap<String, Deduction>,
 }
