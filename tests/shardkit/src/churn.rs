@@ -25,7 +25,7 @@ const BYSTANDERS: u16 = 10;
 /// The number of times that a wait may add such clients.
 const NUDGES: usize = 4;
 
-/// What happens while each client has one command.
+/// A fault that is injected while each client has one command.
 #[derive(Clone, Copy)]
 enum Disturbance {
     /// The commands reach a leader that can no longer replicate them.

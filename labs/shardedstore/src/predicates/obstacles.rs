@@ -81,7 +81,7 @@ fn of_move(groups: &[Group<'_>], shard: u16, latest: u64, all_are_up: bool) -> O
     let find =
         |is: &dyn Fn(&dyn Inspect) -> bool| groups.iter().find(|group| is(group.state)).map(|it| it.number);
     if let Some(owner) = find(&|state| state.serves(shard)) {
-        // A design may keep old copies for ever, which matters only if its group does not move on.
+        // A design may keep old copies forever, which matters only if its group does not move on.
         let blocked = find(&|state| state.sends(shard) == Some(true) && state.configuration() < latest)?;
         return Some(Obstacle {
             condition: format!("group {blocked} still keeps its old copy of"),

@@ -1,5 +1,5 @@
 // INSTRUCTOR ONLY
-//! What a failure says about a stall that breaks no rule.
+//! The explanation of a stall that breaks no rule.
 
 use designs::Ran;
 use libtest_mimic::Failed;
