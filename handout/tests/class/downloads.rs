@@ -76,13 +76,21 @@ fn a_download_becomes_a_gradebook() {
     );
     assert!(read("out/grades.csv").ends_with("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\nEve,0,41,no submission,,,,,,\n"));
     assert!(read("out/submissions/cyd_3/results.json").contains(r#""score": 36.9"#));
-    // An answer to a fall holds for the points that the flag has shown.
-    succeeds(here, r#""$HANDOUT" mark out --strict"#);
     succeeds(here, r#""$HANDOUT" mark out --out-of 100 --column Lab --strict"#);
     assert_eq!(
         read("out/gradebook.csv"),
         "name;id;Lab\nAda;1;100\nBob B;2;100\nCyd;3;90\nDee;4;100\nEve;5;0\nFay;6;100\n"
     );
+
+    fs::write(class.path("out/marks.toml"), "").unwrap();
+    for (roster, warning) in [
+        ("name;id;team;Max Points\nAda;1;Red;50", "the roster's maximum for this column is 50"),
+        ("name;id\nZed;9", "no student of this roster has an ID or a name of an earlier one"),
+    ] {
+        fs::write(class.path("export.csv"), roster).unwrap();
+        let printed = succeeds(here, r#""$HANDOUT" mark out --roster export.csv --out-of 100"#);
+        assert!(printed.contains(warning), "{printed}");
+    }
 }
 
 #[test]

@@ -133,12 +133,15 @@ impl Standings {
 pub(crate) struct Fall {
     pub(crate) from: f64,
     to: f64,
+    /// Both grades as shares of the maximum.
+    shares: [f64; 2],
     cause: &'static str,
 }
 
 impl Fall {
     pub(crate) fn reason(&self) -> Reason {
-        Reason::Fell { from: self.from.to_string(), to: self.to.to_string(), cause: self.cause }
+        let shares = format!("from {:.9} to {:.9}", self.shares[0], self.shares[1]);
+        Reason::Fell { from: self.from.to_string(), to: self.to.to_string(), shares, cause: self.cause }
     }
 }
 
@@ -180,9 +183,10 @@ impl Baselines {
             let by_marks = new.is_set || unmarked.work != new.work || now.grade(unmarked) >= now.grade(old);
             let by_tests = old.work == new.work && old.tests != new.tests && old.tested != new.tested;
             if !(by_marks || by_tests || self.is_newer_upload(old, new)) {
+                let shares = [old.share, new.share];
                 falls.insert(
                     key.clone(),
-                    Fall { from: now.grade(old), to: now.grade(new), cause: cause(old, new) },
+                    Fall { from: now.grade(old), to: now.grade(new), shares, cause: cause(old, new) },
                 );
             }
         }

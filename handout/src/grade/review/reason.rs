@@ -46,8 +46,9 @@ pub(crate) enum Reason {
     UndoneGrade { grade: String },
     #[error("{CELL} is an earlier run's {grade}, but there is no submission")]
     GradeWithoutWork { grade: String },
+    /// `shares` states the same fall without a scale.
     #[error("{FELL} from {from} to {to}: {cause}")]
-    Fell { from: String, to: String, cause: &'static str },
+    Fell { from: String, to: String, shares: String, cause: &'static str },
 }
 
 impl Reason {
@@ -65,6 +66,14 @@ impl Reason {
             Self::UndoneGrade { .. } => format!("{self}, or give that up with a review"),
             Self::GradeWithoutWork { .. } => format!("{self}; a review replaces it"),
             _ => self.to_string(),
+        }
+    }
+
+    /// Returns the text that a review by name is tied to. A fall stays the same question on a new scale.
+    pub(crate) fn tied(&self) -> String {
+        match self {
+            Self::Fell { shares, cause, .. } => format!("{FELL} {shares}: {cause}"),
+            _ => self.stored(),
         }
     }
 

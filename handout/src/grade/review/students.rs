@@ -195,13 +195,13 @@ impl Review<'_> {
         let mut presumed = Asked::new();
         for (target, reasons) in all {
             for reason in reasons {
-                asked.entry(subject(&target)).or_default().insert(reason.stored());
+                asked.entry(subject(&target)).or_default().insert(reason.tied());
                 // The others arise between two runs, so a review of unknown age is not about them.
                 if !reason.needs_grading()
                     && reason.kept_grade().is_none()
                     && !matches!(reason, Reason::Fell { .. })
                 {
-                    presumed.entry(subject(&target)).or_default().insert(reason.stored());
+                    presumed.entry(subject(&target)).or_default().insert(reason.tied());
                 }
             }
         }
@@ -227,9 +227,10 @@ impl Review<'_> {
     /// Drops the doubts that a person has reviewed.
     fn open(&self, target: Target, mut doubts: Vec<Reason>) -> Vec<Reason> {
         let answered = self.answered.get(&target);
-        let is_answered =
-            |text: &str| answered.is_some_and(|all| all.contains(text)) || self.marks.settles(text);
-        doubts.retain(|doubt| !is_answered(&doubt.stored()));
+        let is_answered = |doubt: &Reason| {
+            answered.is_some_and(|all| all.contains(&doubt.tied())) || self.marks.settles(&doubt.stored())
+        };
+        doubts.retain(|doubt| !is_answered(doubt));
         doubts
     }
 

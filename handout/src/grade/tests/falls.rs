@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::folder::{CANVAS, Folder, LATE};
+use super::folder::{CANVAS, Folder, LATE, download};
 use super::repositories::clones;
 
 const UPLOADS: [(&str, u8); 2] = [("a.zip", 40), ("b.zip", 20)];
@@ -31,6 +31,30 @@ fn the_flag_lasts_until_it_is_accepted_or_the_points_are_back() {
         out.roster = roster("Red");
         out.mark().gives("40 20 40", "");
     }
+}
+
+#[test]
+fn an_answer_holds_if_the_scale_changes_with_it() {
+    for (team, table, points) in [("Blue", "reviewed", "40 20 20"), ("", "zero_if_absent", "40 20 0")] {
+        let mut out = class();
+        out.roster = roster(team);
+        out.mark().gives(&format!("{points}?"), "fell from 40");
+
+        out.marks += &format!("[[{table}]]\nsubmissions = ['c']");
+        out.with("--out-of=7").mark().gives(points, "");
+    }
+}
+
+#[test]
+fn a_canvas_upload_is_not_older_for_lack_of_a_stray_file() {
+    let mut out = Folder::new(format!("{CANVAS}\nA,1,a,X"), "");
+    let files = download(&[("a_1_5_a.zip", 40)]);
+    let strays = ["a_1_6_tally.rs", "a_1_7_server.rs"].map(|name| files.path().join(name));
+    strays.iter().for_each(|stray| fs::write(stray, "// 10").unwrap());
+    assert_eq!(out.grade_path(files.path()).last_column("gradebook.csv"), ["10"]);
+
+    strays.iter().for_each(|stray| fs::remove_file(stray).unwrap());
+    out.grade_path(files.path()).gives("40", "");
 }
 
 #[test]
