@@ -47,6 +47,9 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
     )
 }
 
+/// The time between the transactions of a client that never stops.
+const PAUSE: Duration = Duration::from_millis(100);
+
 const fn secs(secs: u64) -> Duration {
     Duration::from_secs(secs)
 }
@@ -149,6 +152,7 @@ fn t04<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
 fn repeated<D: Design>(
     test: &mut RunTest,
     network: fn(&mut Network) -> &mut Network,
+    pause: Duration,
     moves: bool,
 ) -> Result<(), Failed> {
     let mut cluster = Cluster::<D>::joined(test, 3, network)?;
@@ -162,7 +166,7 @@ fn repeated<D: Design>(
             ["Ok".to_owned(), format!("{a}:v%i-1:{b}:v%i-1:{c}:v%i-1")],
         );
         let workload = workload.expect("the texts of the suite parse").endless();
-        add_client(&mut cluster, client, workload.every(Duration::from_millis(100)))?;
+        add_client(&mut cluster, client, workload.every(pause))?;
     }
     for _ in 0..10 {
         cluster.run.run_for(secs(1))?;
@@ -177,15 +181,16 @@ fn repeated<D: Design>(
 }
 
 fn t05<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
-    repeated::<D>(test, Network::reliable, false)
+    // Without losses the logs grow fast, and saving them takes quadratic time.
+    repeated::<D>(test, Network::reliable, 2 * PAUSE, false)
 }
 
 fn t06<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
-    repeated::<D>(test, Network::unreliable, false)
+    repeated::<D>(test, Network::unreliable, PAUSE, false)
 }
 
 fn t07<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
-    repeated::<D>(test, Network::unreliable, true)?;
+    repeated::<D>(test, Network::unreliable, PAUSE, true)?;
     churn::<D>(test)
 }
 
