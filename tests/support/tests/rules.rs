@@ -47,6 +47,25 @@ fn a_breach_that_began_in_between_is_not_blamed_on_a_later_event() {
     assert_eq!(wrong_step(5_000), None);
 }
 
+#[test]
+fn a_windowed_rule_sees_the_states_before_any_event_of_a_long_path() {
+    let server = Address::server(1);
+    let mut system = System::new();
+    system.add(server, Counter(0)).unwrap();
+    let initial = State::initial(&system).unwrap();
+    let events = vec![initial.events(&Delivery::default()).remove(0); 12_000];
+
+    for late in [4_500, 5_001, 11_000] {
+        let rule = Rule::new("early", move |path, number| {
+            let count = |event| path.after(event).node::<Counter>(server).unwrap().0 as usize;
+            (count(number) == late).then(|| Breach::at(count(number - 4_000), "long ago"))
+        });
+        let supervision = Settings::default().supervision;
+        let wrong = replayer::first_wrong_step(initial.clone(), &events, &[rule.windowed()], supervision);
+        assert_eq!(wrong.map(|wrong| wrong.event), Some(late - 4_000));
+    }
+}
+
 /// The event that is blamed for a violation of `3`, if rule `n` breaks in event `n` with the nth bearing.
 fn cause(bearings: &[Bearing], stage_start: usize) -> Option<usize> {
     let mut system = System::new();

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use clientserver::{AmoResponse, KvCommand, KvResponse};
+use framework::testing::Embedding;
 use framework::{Address, Client, Durable, Node};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use shardedstore::{
-    Context, Design, Handout, Inspect, MasterServer, Message, Operator, SHARDS, StoreClient, StoreCommand,
-    StoreResponse, StoreServer, Timer,
+    Configuration, Context, Design, Handout, Inspect, MasterServer, Message, Operator, SHARDS, StoreClient,
+    StoreCommand, StoreResponse, StoreServer, Timer,
 };
 use shardgroup::{GroupCommand, Shard};
 use testkit::Part;
@@ -21,6 +22,12 @@ pub(crate) enum Mistake {
     CountsAgain,
     KeepsShards,
     DropsData,
+    /// The same, in a server that says how much it has executed.
+    DropsValues,
+    /// A server asks for the latest configuration, and takes it for all that it has missed.
+    SkipsConfigurations,
+    /// With some shards, a server takes all others.
+    TakesAllShards,
     /// A server shows only the last character of a value.
     CutsValues,
     TakesAnyReply,
@@ -38,7 +45,14 @@ pub(crate) enum Mistake {
     VotesEarly,
     IgnoresCommits,
     CommitsNothing,
+    /// A repeated outcome locks its shard again.
+    LocksAgain,
+    /// A `MultiPut` has a lock on arrival, which stops nobody. Later commands get no answer, so that a test fails.
+    WritesLocked,
 }
+
+/// Added to the number of a transaction, so that the reference takes it for a new one.
+const DISGUISE: u64 = 1_000;
 
 /// The mistake of this process.
 static MISTAKE: OnceLock<Mistake> = OnceLock::new();
@@ -75,7 +89,11 @@ impl Design for Faulty {
         Handout.operator(masters)
     }
     fn server(&self, group: u16, servers: &[Address], masters: &[Address]) -> Server {
-        Server { server: Handout.server(group, servers, masters), kept: BTreeSet::new() }
+        Server {
+            server: Handout.server(group, servers, masters),
+            kept: BTreeSet::new(),
+            ignored_locks: BTreeMap::new(),
+        }
     }
     fn client(&self, masters: &[Address]) -> Asker {
         Asker { client: Handout.client(masters), sequence: 0 }
@@ -87,6 +105,8 @@ struct Server {
     server: StoreServer,
     /// The shards that it claims to serve in any case.
     kept: BTreeSet<u16>,
+    /// The locks that it claims to have in any case, by shard.
+    ignored_locks: BTreeMap<u16, (Address, u64)>,
 }
 
 impl Server {
@@ -109,12 +129,17 @@ impl Server {
 
     /// Makes the mistake with a message of another group. Returns whether the reference then gets it.
     fn mishandle(&self, from: Address, order: &mut GroupCommand, ctx: &mut Context) -> bool {
-        match (MISTAKE.get(), order) {
+        match (MISTAKE.get(), &mut *order) {
             (Some(Mistake::IgnoresShards), GroupCommand::Install { .. })
             | (Some(Mistake::IgnoresCommits), GroupCommand::Commit { .. }) => return false,
             (Some(Mistake::ConfirmsEarly), GroupCommand::Install { number, .. }) => {
                 ctx.send(from, Message::Order(GroupCommand::Installed { number: *number, by: 2 }));
                 return false;
+            }
+            (Some(Mistake::TakesAllShards), GroupCommand::Install { shards, .. }) => {
+                for shard in 1..=SHARDS {
+                    shards.entry(shard).or_default();
+                }
             }
             (_, GroupCommand::Install { shards, .. }) => {
                 *shards = shards.iter().map(|(number, shard)| (*number, damaged(shard))).collect();
@@ -136,6 +161,12 @@ impl Server {
                 );
             }
             (Some(Mistake::CommitsNothing), GroupCommand::Commit { values, .. }) => values.clear(),
+            (Some(Mistake::LocksAgain), GroupCommand::Commit { transaction, shard, .. })
+                if self.lock_holders(*shard).is_empty() =>
+            {
+                transaction.sequence += DISGUISE;
+                *order = GroupCommand::Prepare { transaction: *transaction, shard: *shard, keys: [].into() };
+            }
             _ => {}
         }
         true
@@ -144,7 +175,7 @@ impl Server {
 
 fn damaged(shard: &Shard) -> Shard {
     let lost = match MISTAKE.get() {
-        Some(Mistake::DropsData) => "",
+        Some(Mistake::DropsData | Mistake::DropsValues) => "",
         Some(Mistake::DropsResponses) => "/data/latest",
         Some(Mistake::DropsLocks) => "/lock",
         _ => return shard.clone(),
@@ -178,11 +209,35 @@ impl Node for Server {
         {
             return ctx.send(from, Message::Reply(AmoResponse { sequence: request.sequence, response }));
         }
+
+        match &message {
+            Message::Request(request) if has(Mistake::WritesLocked) => {
+                if request.sequence > 20 {
+                    return;
+                }
+                if matches!(request.command, StoreCommand::MultiPut { .. }) {
+                    self.ignored_locks.insert(1, (request.client, request.sequence));
+                }
+            }
+            Message::Configuration(latest) if has(Mistake::SkipsConfigurations) => {
+                for number in self.configuration() + 1..latest.number {
+                    let missed = Configuration { number, ..latest.clone() };
+                    self.server.on_message(from, Message::Configuration(missed), ctx);
+                }
+            }
+            _ => {}
+        }
         self.server.on_message(from, message, ctx);
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context) {
-        self.server.on_timer(timer, ctx);
+        let wrap = |message| match message {
+            Message::GetConfiguration { .. } if has(Mistake::SkipsConfigurations) => {
+                Message::GetConfiguration { number: None }
+            }
+            message => message,
+        };
+        ctx.embed(Embedding::new(wrap, |timer| timer), |ctx| self.server.on_timer(timer, ctx));
     }
 
     fn recover(&mut self, durable: Option<Durable>, ctx: &mut Context) {
@@ -216,7 +271,9 @@ impl Inspect for Server {
         self.server.sends(shard)
     }
     fn lock_holders(&self, shard: u16) -> Vec<(Address, u64)> {
-        self.server.lock_holders(shard)
+        let holders =
+            self.server.lock_holders(shard).into_iter().chain(self.ignored_locks.get(&shard).copied());
+        holders.map(|(client, sequence)| (client, sequence % DISGUISE)).collect()
     }
 }
 

@@ -121,6 +121,36 @@ fn main() -> ExitCode {
             "t02",
             "without writing `y`",
         ),
+        Case::explained(
+            "drops-values::shardedstore",
+            || faulty::part(Mistake::DropsValues),
+            "t02",
+            "with no value for `key-",
+        ),
+        Case::explained(
+            "skips-configurations::shardedstore",
+            || faulty::part(Mistake::SkipsConfigurations),
+            "t13",
+            "never got configuration",
+        ),
+        Case::explained(
+            "takes-all-shards::shardedstore",
+            || faulty::part(Mistake::TakesAllShards),
+            "t13",
+            "which assigns it to group 1",
+        ),
+        Case::explained(
+            "locks-again::transactions",
+            || faulty::transactions(Mistake::LocksAgain),
+            "t02",
+            "had released that lock",
+        ),
+        Case::explained(
+            "writes-locked::transactions",
+            || faulty::transactions(Mistake::WritesLocked),
+            "t04",
+            "has locked that key",
+        ),
         Case::judged(
             "ignores-shards::shardedstore",
             || faulty::part(Mistake::IgnoresShards),
