@@ -9,6 +9,9 @@ use super::index::{Index, Key};
 use super::table::{Role, Table, folded};
 use super::{Roster, column};
 
+/// The columns of IDs that name an upload. Staff move their cells between students to correct a match.
+const HANDLES: [&str; 3] = ["github", "githubusername", "submission"];
+
 /// The columns that earlier rosters had and the current export lacks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Added {
@@ -79,21 +82,29 @@ impl Added {
 }
 
 impl Record {
-    /// Finds the student by an ID under the same heading. Any other ID, or else the name, counts only if that column is missing,
-    /// since a number from another system or a name may be somebody else's.
+    /// Finds the student by an ID under the same heading; if the IDs disagree, by most of them and the name. Any other ID, the name
+    /// or a handle counts only if those columns are missing, since it may be somebody else's.
     fn row(&self, table: &Table, index: &Index) -> Option<usize> {
         let only = |rows: Vec<usize>| (rows.len() == 1).then(|| rows[0]);
+        let (handles, own): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            self.ids.iter().partition(|(heading, _)| HANDLES.contains(&heading.as_str()));
 
-        let by_heading = self.ids.iter().find_map(|(heading, id)| {
+        let by_heading = Vec::from_iter(own.iter().filter_map(|(heading, id)| {
             let rows = index.get(Key::Id, id)?.rows.into_iter();
-            only(rows.filter(|row| ids(table, *row).get(heading) == Some(id)).collect())
-        });
+            only(rows.filter(|row| ids(table, *row).get(*heading) == Some(id)).collect())
+        }));
+        let support = |row: &usize| {
+            let votes = by_heading.iter().filter(|other| *other == row).count();
+            (votes + usize::from(table.name(*row) == self.name), first_id(table, *row) == self.key)
+        };
+
         let by_any = |text: &String| {
             let row = only(Vec::from_iter(index.student(text)?.rows))?;
-            let is_contradicted = ids(table, row).keys().any(|heading| self.ids.contains_key(heading));
+            let is_contradicted = ids(table, row).keys().any(|heading| own.contains_key(heading));
             (!is_contradicted).then_some(row)
         };
-        by_heading.or_else(|| self.ids.values().chain(&self.name).find_map(by_any))
+        let mut others = own.values().copied().chain(&self.name).chain(handles.into_values());
+        by_heading.iter().copied().max_by_key(support).or_else(|| others.find_map(by_any))
     }
 }
 

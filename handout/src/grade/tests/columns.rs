@@ -79,3 +79,17 @@ fn the_teams_of_one_section_leave_those_of_the_others() {
     }
     out.gives("40 0 40", "");
 }
+
+#[test]
+fn a_corrected_id_moves_neither_teams_nor_earlier_grades() {
+    for (students, a, b, c) in [(CANVAS, "A,1,a,X", "B,2,b,X", "C,3,c,X"), ("login", "a", "b", "c")] {
+        for heading in ["github", "submission", "email", "user"] {
+            let roster = format!("{students},{heading},team\n{a},octo,Red\n{b},kitty,\n{c},,Red");
+            let mut out = Folder::new(roster, "");
+            out.grade(&[("octo.zip", 40), ("kitty.zip", 20)]).gives("40 20 40", "");
+
+            out.roster = format!("{students},{heading}\n{a},kitty\n{b},octo\n{c},");
+            assert_eq!(out.mark().gives("20? 40 20?", "fell from 40 to 20").printed.len(), 3);
+        }
+    }
+}
