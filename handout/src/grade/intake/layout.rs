@@ -68,9 +68,16 @@ impl Project {
 
         let mut kept = earlier.clone();
         kept.retain(|path, _| lacks(path) && (!self.is_rooted || incomplete.contains(&lab_of(path))));
-        if !kept.is_empty() {
-            self.notes.push(format!("taken from the earlier upload: {}", listed(kept.keys())));
+        if kept.is_empty() {
+            return;
         }
+
+        let is_known = |path: &String| earlier.contains_key(path) || course.files.contains_key(path);
+        let new = listed(self.files.keys().filter(|path| !is_known(path) && !is_known(&other_layout(path))));
+        if !new.is_empty() {
+            self.doubts.push(format!("replaces no file of the earlier upload, so check its name: {new}"));
+        }
+        self.notes.push(format!("taken from the earlier upload: {}", listed(kept.keys())));
         self.files.extend(kept);
     }
 }

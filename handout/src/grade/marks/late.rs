@@ -171,10 +171,12 @@ impl Policy {
         self.percent != 0.0 || self.percent_per_day != 0.0
     }
 
-    /// Returns whether it has a penalty, and all work until `cut_off` is on time.
+    /// Returns whether it has a penalty, and all work until `cut_off` is on time. Its last minute does not count: staff write one
+    /// deadline as 23:59, 23:59:59 or midnight.
     pub(super) fn begins_after(&self, cut_off: &Zoned) -> bool {
         let Ok(rules) = self.rules() else { return false };
-        let days = rules.due().and_then(|due| rules.late_days(cut_off.timestamp(), due).ok());
+        let last = cut_off.saturating_sub(SignedDuration::from_mins(1)).timestamp();
+        let days = rules.due().and_then(|due| rules.late_days(last, due).ok());
         self.has_penalty() && days == Some(0)
     }
 

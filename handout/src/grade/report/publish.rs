@@ -167,7 +167,13 @@ pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
             (Marks::read(from)?.unwrap_or_default(), Roster::read(&GradebookOptions::default(), &[from])?);
         let is_complete = waiting(&class, from, &marks).is_empty();
         let undeducted = students::undo_deductions(&class, &marks, roster.as_ref()).map(|(roster, _)| roster);
+
+        // The coming report must still see that the marks have changed.
+        let baselines = ties.baselines.clone();
         students::decide(&mut class, &marks, undeducted.or(roster).as_ref(), &mut ties, is_complete)?;
+        if !baselines.is_empty() {
+            ties.baselines = baselines;
+        }
     }
     ties.write(out)
 }

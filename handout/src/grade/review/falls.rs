@@ -180,7 +180,8 @@ impl Baselines {
             };
 
             let unmarked = with_old_marks.and_then(|all| all.students.get(key)).unwrap_or(new);
-            let by_marks = new.is_set || unmarked.work != new.work || now.grade(unmarked) >= now.grade(old);
+            let is_replaced = unmarked.work != new.work && old.team == new.team;
+            let by_marks = new.is_set || is_replaced || now.grade(unmarked) >= now.grade(old);
             let by_tests = old.work == new.work && old.tests != new.tests && old.tested != new.tested;
             if !(by_marks || by_tests || self.is_newer_upload(old, new)) {
                 let shares = [old.share, new.share];

@@ -103,8 +103,7 @@ impl History {
             Some(known) if known.imported != known.exported => {
                 self.with_same_deduction(student, known, exported)?
             }
-            Some(known) if known.imported == *last || !self.has(student, &known.imported) => return None,
-            _ if number(last) > number(exported) => last,
+            None if number(last) > number(exported) => last,
             _ => return None,
         };
 

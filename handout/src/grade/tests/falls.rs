@@ -157,4 +157,15 @@ fn neither_a_new_first_column_nor_the_new_teams_upload_hides_a_fall() {
     out.roster = "github,id,team\nx,a,Red\ny,b,Blue\nz,c,Blue".to_owned();
     out.mark().gives("40 20 20?", "fell from 40 to 20");
     out.grade(&[("a.zip", 40), ("b.zip", 25)]).gives("40 25 25?", "fell from 40 to 25");
+    out.again("b", Some(26)).unwrap().gives("40 26 26?", "fell from 40 to 26");
+}
+
+#[test]
+fn a_new_late_policy_explains_a_fall_in_a_resumed_run() {
+    let mut out = Folder::new("id\na\nb", "");
+    out.grade(&UPLOADS);
+
+    out.marks += LATE;
+    out.roster = "id,days late\na,1\nb,0".to_owned();
+    out.grade(&UPLOADS).gives("36 20", "");
 }

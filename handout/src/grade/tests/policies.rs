@@ -74,6 +74,8 @@ fn a_policy_that_no_commit_can_meet_is_flagged() {
     let with_grace = format!("{LATE}grace_minutes = 30\n");
     for (marks, deadline, points, reason) in [
         (LATE, "10 18:00", "30", "can never apply"),
+        (LATE, "10 18:00:59", "30", "can never apply"),
+        (LATE, "10 18:01", "30", "can never apply"),
         (&with_grace, "10 18:30", "30", "can never apply"),
         (LATE, "12 18:00", "36", ""),
         (&LATE.replace("percent_per_day = 10", ""), "10 18:00", "30", ""),
@@ -111,4 +113,14 @@ fn a_late_upload_does_not_turn_an_edit_into_a_deduction() {
     out.roster = export("30", "25");
     out.mark();
     out.grade(&[("a_LATE_1_5_a.zip", 30), ("b_LATE_2_7_a.zip", 30)]).gives("30 ?", "its 25 stays");
+}
+
+#[test]
+fn a_late_grade_without_a_deduction_gets_none_after_a_regrade() {
+    let mut out = class(BY_PLATFORM);
+    out.roster = export("30", "30");
+    out.again("a", Some(40)).unwrap();
+
+    out.roster = export("10", "30");
+    out.mark().gives("? 30", "its 10 stays");
 }

@@ -219,6 +219,12 @@ fn a_mailed_part_of_a_lab_is_laid_over_the_upload() {
 }
 
 #[test]
+fn a_mailed_file_that_replaces_nothing_is_flagged() {
+    let mail = folder(&["server.rs", "tally_fixed.rs"].map(|name| (name.to_owned(), b"// 35".to_vec())));
+    class("").again_with("bob", Some(mail.path().to_owned())).unwrap().gives("40 20? 0", "tally_fixed.rs");
+}
+
+#[test]
 fn another_students_upload_is_refused_but_a_teammates_is_not() {
     let uploads = folder(&[("ada/submission.zip".to_owned(), work(40)), ("bob.zip".to_owned(), work(20))]);
     let mut out = Folder::new("login,team\nada,\nbob,Red\ncy,Red\ndee,", "");
