@@ -112,7 +112,8 @@ fn t03<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     };
     let both = |name: &str| multi_put([format!("{name}-1"), format!("{name}-2")]);
     cluster.expect(&client, both("a"), &StoreResponse::Done)?;
-    cluster.settle()?;
+    // Silent groups may still hold locks, if they repeat their messages rarely.
+    cluster.run.run_for(secs(10))?;
     let groups = [1, 2].map(|group| cluster.layout.group(group));
     cluster.run.network(|network| network.split(groups.iter().map(Vec::as_slice)));
     let configuration = cluster.configuration()?;
