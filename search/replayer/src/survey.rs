@@ -13,6 +13,7 @@ use trace::file::{Column, Ending};
 use trace::text::fit;
 
 use repeats::Repeats;
+pub use repeats::is_embedded;
 
 /// The description of a survey for a supervisor.
 const SURVEY: &str = "the state table";

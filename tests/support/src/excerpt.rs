@@ -53,8 +53,11 @@ pub(crate) fn save(
     let breaches = inquiry.breaches(trace.start.clone(), &trace.events[..judged]);
     let wrong = breaches.cause().map(|wrong| wrong.event);
 
-    // A change long before the wait says less about it than its own start.
-    let during_wait = settled.filter(|event| wait.as_ref().is_some_and(|wait| *event > wait.events.start));
+    // A change long before the wait says less about it than its own start. So does one after the client has given up.
+    let is_during = |wait: &Awaited, event: usize| {
+        event > wait.events.start && trace.events[event..].iter().any(|later| later.node() == wait.client)
+    };
+    let during_wait = settled.filter(|event| wait.as_ref().is_some_and(|wait| is_during(wait, *event)));
     let end = ending.map_or(reach, |ending| reach.min(ending.event));
     let around = |event: Option<usize>| {
         let event = event.filter(|event| (1..=reach).contains(event))?;

@@ -30,18 +30,24 @@ impl Model {
 
     fn only_replicates(&self, step: usize) -> bool {
         let (Some(node), Some(happened)) = (self.acting(step), self.step(step)) else { return false };
-        let message = happened.event.message().map(|id| self.message(id).value);
-        let input = message.or(happened.event.timer().map(|timer| timer.value));
+        let has_embedded_input = match happened.event.message() {
+            Some(id) => self.is_embedded_message(id),
+            None => happened.event.timer().is_some_and(|timer| self.is_embedded(timer.value)),
+        };
 
-        input.is_some_and(|value| self.is_embedded(value))
+        has_embedded_input
             && happened.log.is_empty()
             && happened.sent.iter().all(|id| self.is_embedded_message(*id))
             && self.application(node, step - 1) == self.application(node, step)
             && self.row(node, step - 1) == self.row(node, step)
     }
 
+    /// A message between groups is the application's, even if it is wrapped as a request of the embedded protocol.
     pub(super) fn is_embedded_message(&self, id: MessageId) -> bool {
-        self.is_embedded(self.message(id).value)
+        let message = self.message(id);
+        let group = |node: &str| self.layers()?.groups.get(node);
+        let groups = group(&message.from).zip(group(&message.to));
+        groups.is_none_or(|(from, to)| from == to) && self.is_embedded(message.value)
     }
 
     fn is_embedded(&self, value: ValueId) -> bool {

@@ -31,7 +31,11 @@ pub(crate) enum Mistake {
     /// A server shows only the last character of a value.
     CutsValues,
     TakesAnyReply,
+    /// A client repeats only its first command.
+    GivesUp,
     IgnoresShards,
+    /// The same, and shards are repeated as requests of lab 3.
+    IgnoresRequests,
     /// A server confirms shards that it does not take.
     ConfirmsEarly,
     /// Shards arrive without the responses to clients.
@@ -130,7 +134,7 @@ impl Server {
     /// Makes the mistake with a message of another group. Returns whether the reference then gets it.
     fn mishandle(&self, from: Address, order: &mut GroupCommand, ctx: &mut Context) -> bool {
         match (MISTAKE.get(), &mut *order) {
-            (Some(Mistake::IgnoresShards), GroupCommand::Install { .. })
+            (Some(Mistake::IgnoresShards | Mistake::IgnoresRequests), GroupCommand::Install { .. })
             | (Some(Mistake::IgnoresCommits), GroupCommand::Commit { .. }) => return false,
             (Some(Mistake::ConfirmsEarly), GroupCommand::Install { number, .. }) => {
                 ctx.send(from, Message::Order(GroupCommand::Installed { number: *number, by: 2 }));
@@ -211,6 +215,7 @@ impl Node for Server {
         }
 
         match &message {
+            Message::Group(shardgroup_replica::Message::Request(_)) => return,
             Message::Request(request) if has(Mistake::WritesLocked) => {
                 if request.sequence > 20 {
                     return;
@@ -234,6 +239,9 @@ impl Node for Server {
         let wrap = |message| match message {
             Message::GetConfiguration { .. } if has(Mistake::SkipsConfigurations) => {
                 Message::GetConfiguration { number: None }
+            }
+            Message::Order(order) if has(Mistake::IgnoresRequests) => {
+                Message::Group(shardgroup_replica::Message::Request(order.numbered()))
             }
             message => message,
         };
@@ -301,7 +309,9 @@ impl Node for Asker {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context) {
-        self.client.on_timer(timer, ctx);
+        if !has(Mistake::GivesUp) || self.sequence < 2 {
+            self.client.on_timer(timer, ctx);
+        }
     }
 }
 

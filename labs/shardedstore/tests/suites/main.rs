@@ -158,6 +158,18 @@ fn main() -> ExitCode {
             stalls::of_a_move,
         ),
         Case::judged(
+            "ignores-requests::shardedstore",
+            || faulty::part(Mistake::IgnoresRequests),
+            Some("t02"),
+            stalls::of_requests,
+        ),
+        Case::judged(
+            "gives-up::shardedstore",
+            || faulty::part(Mistake::GivesUp),
+            Some("t08"),
+            stalls::of_a_client,
+        ),
+        Case::judged(
             "ignores-commits::transactions",
             || faulty::transactions(Mistake::IgnoresCommits),
             Some("t02"),

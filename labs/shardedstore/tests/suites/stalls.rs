@@ -8,6 +8,14 @@ pub(crate) fn of_a_move(_: &str, ran: &Ran) -> Result<(), Failed> {
     says(ran, &["on, no group serves shard 1", "unanswered: group 1 keeps sending Order(Install", "[S] [S]"])
 }
 
+pub(crate) fn of_requests(_: &str, ran: &Ran) -> Result<(), Failed> {
+    says(ran, &["unanswered: group 1 keeps sending Group(Request(", "receives Group(Request("])
+}
+
+pub(crate) fn of_a_client(_: &str, ran: &Ran) -> Result<(), Failed> {
+    says(ran, &["is the waiting client's last timeout"])
+}
+
 pub(crate) fn of_a_lock(_: &str, ran: &Ran) -> Result<(), Failed> {
     let lock = "on, client1's command 1 holds a lock on shard 2; at the end, client1 has its result";
     says(ran, &[lock, "unanswered: group 1 keeps sending Order(Commit", "[L]"])

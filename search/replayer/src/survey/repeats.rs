@@ -18,6 +18,13 @@ const TEXT_MAX: usize = 130;
 /// The arrival at a leader that is suspect. Before it, the leader may rightly wait until the message is replicated.
 const SUSPECT_ARRIVAL: usize = 4;
 
+/// Whether a message belongs to the embedded protocol. One between groups never does, even if it is wrapped as a request of that protocol.
+#[doc(hidden)]
+pub fn is_embedded(layers: &Layers, from: Address, to: Address, message: &Payload) -> bool {
+    let groups = (layers.group_of)(from).zip((layers.group_of)(to));
+    groups.is_none_or(|(from, to)| from == to) && layers.embeds(message)
+}
+
 /// The messages of a path, without those of the embedded protocol.
 pub(super) struct Repeats {
     layers: &'static Layers,
@@ -86,7 +93,7 @@ impl Repeats {
         row: &[Column],
     ) {
         self.last = number;
-        sent.retain(|(_, message)| !self.layers.embeds(message));
+        sent.retain(|(to, message)| !is_embedded(self.layers, event.node(), *to, message));
 
         if let Event::Deliver(Envelope { from, message, .. }) = event
             && let Some(fate) = self.messages.get_mut(&(self.party(*from), message.clone()))
@@ -126,9 +133,12 @@ impl Repeats {
             to_groups.into_iter().partition(|it| in_groups(&it.fate.senders));
 
         let is_repeated = |it: &&Traced<'_>| match stall {
-            // A message that was under way when the last part began ends early in it.
+            // A young message that was under way when the last part began ends early in it.
             Stall::Run(lasting) => {
-                it.fate.first_sent <= lasting && it.fate.last_sent > lasting.midpoint(self.last)
+                let Fate { first_sent, last_sent, .. } = *it.fate;
+                let is_old = last_sent - first_sent > self.last - lasting;
+                first_sent <= lasting
+                    && last_sent > if is_old { lasting } else { lasting.midpoint(self.last) }
             }
             Stall::Searched(lasting) => it.fate.last_sent > lasting,
         };
@@ -198,7 +208,7 @@ impl Repeats {
         };
 
         let sends = format!("{sender} sends {} to {}", text(message), self.receivers(fate, end));
-        if fate.last_sent <= self.lasting {
+        if fate.first_sent <= self.lasting {
             format!(
                 "the groups fall silent: their last message in this {path} is that of event {}, where {sends}",
                 fate.last_sent
