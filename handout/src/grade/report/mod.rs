@@ -21,7 +21,7 @@ use crate::grade::report::recipients::Recipients;
 use crate::grade::review::questions::Question;
 use crate::grade::review::student::Student;
 use crate::grade::store::class::{self, Class};
-use crate::grade::store::grades::{Graded, Grading};
+use crate::grade::store::grades::{Graded, Grading, cents};
 use crate::grade::store::log;
 
 pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
@@ -86,7 +86,8 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
     let mut points: Vec<f64> = class.graded.iter().map(Graded::earned).collect();
     points.sort_by(f64::total_cmp);
     let full = points.iter().filter(|earned| **earned >= all).count();
-    let median = points.get(points.len() / 2).copied().unwrap_or(0.0);
+    let middle = points.iter().zip(points.iter().rev()).nth(points.len() / 2);
+    let median = middle.map_or(0.0, |(upper, lower)| cents(upper.midpoint(*lower)));
     let size = count(class.graded.len(), "submission");
     let mut text = format!("{size} in {seconds} s; {full} with all {all} points, median {median}\n");
 
@@ -108,6 +109,21 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
 mod tests {
     use super::*;
     use crate::grade::review::students;
+    use crate::grade::store::grades::SuiteGrade;
+    use crate::results::Record;
+
+    #[test]
+    fn the_median_of_an_even_class_is_between_its_middle_points() {
+        let submission = |earned: &f64| {
+            let tests = vec![Record { earned: *earned, ..Record::default() }];
+            Graded::example("ada", vec![SuiteGrade { suite: "part2".to_owned(), problem: None, tests }])
+        };
+        for (points, median) in [(&[][..], 0.0), (&[111.0, 0.0], 55.5), (&[9.0, 1.0, 2.0], 2.0)] {
+            let graded = points.iter().map(submission).collect();
+            let text = summary(&Class { grading: Grading::example([]), graded, earlier: None }, 0);
+            assert!(text.contains(&format!("median {median}\n")), "{text}");
+        }
+    }
 
     /// Other programs read these files.
     #[test]

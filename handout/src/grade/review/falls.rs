@@ -225,6 +225,9 @@ fn cause(old: &Standing, new: &Standing) -> &'static str {
     match (&old.work, &new.work) {
         _ if old.is_exported => "the roster had a higher grade in this column",
         (Some(_), None) => "no submission counts for this student any more",
+        _ if old.team != new.team && old.work != new.work => {
+            "the team has changed, and another submission counts now"
+        }
         (Some(old), Some(new)) if old.name != new.name => "another submission counts now",
         (Some(old), Some(new)) if old.hash != new.hash => {
             "other files count now, and they are not a newer upload"

@@ -74,7 +74,7 @@ fn uploads_tests_and_marks_explain_a_fall() {
 fn an_explanation_of_something_else_hides_no_fall() {
     let mut out = class();
     out.roster = roster("Blue");
-    out.regrade().grade(&UPLOADS).gives("40 21 21?", "another submission counts");
+    out.regrade().grade(&UPLOADS).gives("40 21 21?", "the team has changed, and another");
 
     out.marks += DEDUCTION;
     out.mark().gives("39 20 20?", "fell from 40 to 20");
