@@ -389,7 +389,7 @@ mod tests {
         let mut known = [
             &KNOWN[..],
             &["clocks", "picture", "earlier", "code", "links", "test", "wrong", "stages", "disabled"],
-            &["outside", "titles", "also"],
+            &["outside", "titles", "also", "layers", "ending"],
         ]
         .concat();
         known.sort_unstable();
