@@ -88,7 +88,8 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             situation(run).iter().for_each(|line| failure.say(line));
             failure.events = events_that_matter(run, test.context.width);
             if let Some(runner::Note { at, text, .. }) = last_note(run.trace()) {
-                failure.say(format!("The test's last action, at {}: {text}.", time(*at)));
+                failure
+                    .say(format!("The last change to the nodes or the network, at {}: {text}.", time(*at)));
             }
             let file = excerpt::save(&mut failure, test, run, &settings);
             if let Some(file) = file.as_ref().filter(|file| file.layers().and(file.wrong_step()).is_some()) {

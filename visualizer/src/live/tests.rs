@@ -559,6 +559,7 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
     file.verdict.kind = "time-up".to_owned();
     let mut session = shown(Register, file.clone());
+    assert_eq!(session.model().verdict_place(), "some time after");
     let (text, errors) = said(&mut session, "last; crash server1; switch main; last; drop m1; switch main");
     assert!(errors == 0 && text.contains("not for the saved failure"), "{text}");
     let shows = Vec::from_iter(session.branches().into_iter().map(|branch| branch.shows));

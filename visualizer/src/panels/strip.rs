@@ -33,7 +33,7 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
         None if model.file().verdict.kind == "goal-found" && session.step() == model.len() => {
             (format!("  {} goal ", style.yes()), Role::Good)
         }
-        None if model.file().verdict.is_absence() && session.step() == model.len() => {
+        None if model.file().verdict.is_absence() && !model.is_cut() && session.step() == model.len() => {
             (format!("  {} {} ", style.no(), model.file().verdict.kind.replace('-', " ")), Role::Bad)
         }
         None if model.repeats(session.step()) => {
@@ -43,7 +43,7 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
         }
         None if model.is_failure() => {
             let kind = model.file().verdict.kind.replace('-', " ");
-            let word = if model.file().verdict.is_absence() { "after" } else { "at" };
+            let word = model.verdict_place();
             let role = if model.fails_at(session.step()) { Role::Bad } else { Role::Dim };
             (format!("  {kind} {word} step {} ", model.number(model.first_violation())), role)
         }

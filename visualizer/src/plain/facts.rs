@@ -36,7 +36,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     let finding = &file.verdict;
     let at = model.number(model.first_violation());
     if finding.kind != EXPLORED {
-        let place = if finding.is_absence() { "after" } else { "at" };
+        let place = model.verdict_place();
         lines.push(format!(
             "{} {place} step {at}: {}",
             finding.kind.replace('-', " "),

@@ -95,6 +95,16 @@ impl Model {
             && self.failing_step().is_none()
     }
 
+    /// The words that place the verdict beside the step of the [first violation](Self::first_violation).
+    #[doc(hidden)]
+    pub fn verdict_place(&self) -> &'static str {
+        match self.file().verdict.is_absence() {
+            _ if self.is_cut() => "some time after",
+            true => "after",
+            false => "at",
+        }
+    }
+
     /// Whether the steps have the failure themselves, and not only the verdict of a run.
     fn records_failure(&self) -> bool {
         let file = self.file();
