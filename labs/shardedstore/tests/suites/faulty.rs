@@ -51,7 +51,7 @@ pub(crate) enum Mistake {
     CommitsNothing,
     /// A repeated outcome locks its shard again.
     LocksAgain,
-    /// A `MultiPut` has a lock on arrival, which stops nobody. Later commands get no answer, so that a test fails.
+    /// A `MultiPut` has a lock on arrival, which blocks no write. Later commands get no answer, so that a test fails.
     WritesLocked,
 }
 
