@@ -146,6 +146,12 @@ fn ask(
     property: Liveness,
     max_handler_calls: u64,
 ) -> (Results, Answers) {
-    let questions = Questions { stuck: None, properties: &[property], losses: None, max_handler_calls };
+    let questions = Questions {
+        stuck: None,
+        properties: &[property],
+        losses: None,
+        max_handler_calls,
+        stops_early: false,
+    };
     liveness::check(starts, &Config::new(settings, starts, &[]), questions)
 }

@@ -25,6 +25,26 @@ pub(crate) struct Config {
     /// Receives the reason why a reduced search has failed its final check.
     pub(crate) flaw: Arc<OnceLock<&'static str>>,
     pub(crate) tracker: Option<Arc<dyn Tracker>>,
+    /// The goals for which an exhausted search looks among its states. They do not end it.
+    pub(crate) sought: Vec<Predicate>,
+    /// `None` on duplicating links. Walks ignore it.
+    pub(crate) capacity: Option<Capacity>,
+}
+
+/// A bound on the messages that each link holds; see [`Query::capacity`](crate::Query::capacity).
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Capacity {
+    pub(crate) messages: u16,
+    pub(crate) overflow: Overflow,
+}
+
+/// The fate of a step whose messages do not fit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Overflow {
+    /// It cannot happen until there is room.
+    Waits,
+    /// It happens, and the link loses a message.
+    Loses,
 }
 
 impl Config {
@@ -55,8 +75,16 @@ impl Config {
             partial_ends: PartialEnds::default(),
             flaw: Arc::default(),
             tracker: None,
+            sought: Vec::new(),
+            capacity: None,
             settings,
         }
+    }
+
+    /// Sets the [sought](Self::sought) goals, which hold in the same states as in a search for them.
+    pub(crate) fn seek(&mut self, goals: &[Predicate], starts: &[State]) {
+        let settings = Settings { goals: goals.to_vec(), ..Settings::default() };
+        self.sought = Self::new(&settings, starts, &self.assumptions).settings.goals;
     }
 
     /// Returns a copy with other settings. They must keep the prunes of the assumptions.

@@ -56,6 +56,7 @@ enum Suggested {
     Auto,
     Reduce,
     Checkpoint,
+    Capacity(usize),
     States(u64),
     Depth(u32),
     Seconds(u64),
@@ -68,6 +69,7 @@ impl Suggested {
             Self::Auto => "--strategy auto".to_owned(),
             Self::Reduce => "--reduce".to_owned(),
             Self::Checkpoint => "--checkpoint target/checkpoint".to_owned(),
+            Self::Capacity(messages) => format!("--capacity {messages}"),
             Self::States(states) => format!("--max-states {states}"),
             Self::Depth(depth) => format!("--max-depth {depth}"),
             Self::Seconds(seconds) => format!("--max-time {seconds}s"),
@@ -80,6 +82,7 @@ impl Suggested {
             Self::Auto => ".auto()".to_owned(),
             Self::Reduce => ".reduce()".to_owned(),
             Self::Checkpoint => r#".checkpoint("target/checkpoint")"#.to_owned(),
+            Self::Capacity(messages) => format!(".capacity({messages})"),
             Self::States(states) => format!(".max_states({})", grouped(states).replace(',', "_")),
             Self::Depth(depth) => format!(".max_depth({depth})"),
             Self::Seconds(seconds) => format!(".max_time(Duration::from_secs({seconds}))"),
@@ -133,11 +136,12 @@ impl Query {
         }
         // Where a plain search could be reduced, `auto` may cope with the retries.
         let remarks = &report.details.remarks;
-        if remarks.pile.is_some() && (auto.is_none() || !remarks.would_weaken || self.may_fall_back()) {
-            steps.push(
-                "to get a proof, let each timer that retries or sends heartbeats stop after two rounds"
-                    .to_owned(),
-            );
+        if let Some(pile) = &remarks.pile
+            && (auto.is_none() || !remarks.would_weaken || self.may_fall_back())
+            && self.disk.is_none()
+        {
+            steps
+                .push(suggest("get a proof for bounded queues", &[Some(Suggested::Capacity(pile.capacity))]));
         }
         if let Some(limit) = self.raised(budget) {
             steps.push(suggest("search further", &[auto, Some(limit)]));

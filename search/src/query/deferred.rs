@@ -37,7 +37,11 @@ impl Query {
         let mut plain = Report::of(Verdict::Exhausted.into());
         plain.ledger = take(&mut report.ledger);
 
-        let mut run = Run { query, start, settings: query.settings.clone(), report: &mut plain };
+        let mut settings = query.settings.clone();
+        if query.is_unlimited() {
+            settings.max_states = Some(DEFAULT_STATES);
+        }
+        let mut run = Run { query, start, settings, report: &mut plain };
         run.check_liveness(&Safety::at_pace(false))?;
         if has_lazy {
             run.check_liveness(&Safety::at_pace(true))?;
@@ -59,7 +63,7 @@ impl Query {
         Ok(())
     }
 
-    /// Returns the query of that search, with the default limit if it needs one.
+    /// Returns the query of that search.
     fn for_deferred(&self) -> Self {
         let mut query = self.clone();
         query.required.extend(self.deferred.iter().map(Liveness::name));
@@ -67,9 +71,6 @@ impl Query {
 
         // Its graph stays in memory, so a checkpoint does not replace a limit.
         query.disk = None;
-        if query.is_unlimited() {
-            query.settings.max_states = Some(DEFAULT_STATES);
-        }
         query
     }
 }

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use framework::testing::{Event, Local, Predicate, guard};
 
+use super::Query;
+use super::auto::rivals::Shares;
 use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::Omission;
@@ -15,7 +17,37 @@ use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
-use crate::strategy::exhaustive::Reduction;
+use crate::strategy::exhaustive::{Reduction, Remarks};
+
+/// A state that satisfies a goal, among those of the search for violations.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Witness {
+    /// Its depth, if no state of less depth satisfies the goal.
+    least_depth: Option<u32>,
+    usage: Usage,
+}
+
+/// Returns the witness that a search has found for each of the first goals.
+pub(super) fn witnesses(goals: &[Predicate], remarks: &Remarks, start: &State) -> Vec<Option<Witness>> {
+    let witness = |(goal, depth): (&Predicate, &Option<u32>)| {
+        depth.map(|depth| Witness {
+            least_depth: (!remarks.has_persistent_sets).then_some(depth),
+            usage: vacuity::of_predicate(goal, start),
+        })
+    };
+    goals.iter().zip(&remarks.goal_depths).map(witness).collect()
+}
+
+impl Query {
+    /// Returns the goals for which the search for violations looks among its states.
+    pub(super) fn sought(&self) -> &[Predicate] {
+        match self.is_turn {
+            _ if !self.settings.goals.is_empty() => &[],
+            true => &self.sought,
+            false => &self.reachable,
+        }
+    }
+}
 
 /// The outcome of one search for a goal.
 struct Found {
@@ -121,6 +153,11 @@ impl Run<'_> {
         is_new: bool,
     ) -> Result<(), QueryError> {
         let name = goal.name().to_owned();
+        if let Some(&Some(witness)) = self.report.details.witnesses.get(key.number) {
+            self.settle_reached(key, &name, witness, None, is_new);
+            return Ok(());
+        }
+
         let folder = format!("{}goal-{}", if is_lazy { "lazy-" } else { "" }, key.number + 1);
         let mut found = self.search_goal(goal, self.settings.clone(), is_lazy, &folder)?;
         if !found.is_reached() {
@@ -174,12 +211,25 @@ impl Run<'_> {
             };
         }
         let is_least = !found.is_reduced && !self.query.strategy.samples();
-        let first =
-            if is_least { format!(", first at depth {}", found.results.stats.depth) } else { String::new() };
-        self.report.notes.extend(is_new.then(|| format!("goal reached: {name}{first}")));
-        let (usage, omissions) = (found.usage, Vec::from_iter(omission));
-        self.report.ledger.settle(key, Entry { status: Status::Reached, usage, omissions });
+        let witness =
+            Witness { least_depth: is_least.then_some(found.results.stats.depth), usage: found.usage };
+        self.settle_reached(key, &name, witness, omission, is_new);
         Ok(())
+    }
+
+    fn settle_reached(
+        &mut self,
+        key: Key,
+        name: &str,
+        witness: Witness,
+        omission: Option<Omission>,
+        is_new: bool,
+    ) {
+        let first = witness.least_depth.map(|depth| format!(", first at depth {depth}")).unwrap_or_default();
+        self.report.notes.extend(is_new.then(|| format!("goal reached: {name}{first}")));
+
+        let omissions = Vec::from_iter(omission);
+        self.report.ledger.settle(key, Entry { status: Status::Reached, usage: witness.usage, omissions });
     }
 
     /// Leaves a goal as it is, after a search that failed or ended too early.
@@ -203,7 +253,10 @@ impl Run<'_> {
         let mut warnings = Warnings::default();
         let results =
             self.search((&settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
-                let (results, details) = self.query.search(starts, &config, Some(folder), &mut |_| true)?;
+                let mut shares = Shares::default();
+                let (results, details) = self.query.search(starts, &config, Some(folder), &mut |paused| {
+                    shares.serve(paused, &mut |_| true)
+                })?;
                 is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
                 if matches!(results.verdict, Verdict::GoalFound { .. }) {
                     usage = vacuity::of_predicate(goal, &starts[0]);

@@ -14,6 +14,7 @@ use super::{Liveness, budgets};
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
 use crate::results::Verdict;
+use crate::storage::space::pile::Piled;
 
 impl Run<'_> {
     /// Checks the liveness properties at the pace of a search for violations, and deadlock where that could not decide it.
@@ -35,6 +36,7 @@ impl Run<'_> {
             properties: &properties,
             losses: query.losses,
             max_handler_calls: query.calls(),
+            stops_early: query.is_unlimited() && !query.accept_bound,
         };
         let (mut answers, mut usages, mut ends) = (Answers::default(), Vec::new(), Usage::Unknown);
         let mut bounds = safety.bounds.clone();
@@ -47,6 +49,7 @@ impl Run<'_> {
                     usages = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
                     ends = vacuity::of_ends(stuck, &starts[0]);
                     bounds.extend(omission::of_budgets(&answers.actions));
+                    bounds.extend(omission::of_capacity(query, &starts[0]));
                     bounds.extend(omission::of_prunes(query, &results.coverage));
                     bounds.extend(omission::of_fairness(
                         query,
@@ -59,7 +62,7 @@ impl Run<'_> {
             })?;
         self.report.ledger.warnings.merge(warnings);
 
-        let Answers { deadlock, properties: answered, mut notes, actions, expanded } = answers;
+        let Answers { deadlock, properties: answered, mut notes, actions, expanded, pile } = answers;
         let deadlock = deadlock.map(|answer| {
             let answered =
                 Answered { answer, is_untriggered: false, holds_at_start: false, skips_a_node: false };
@@ -96,9 +99,18 @@ impl Run<'_> {
             let status = match &answer {
                 // The limit is meant for the main search, which may need far fewer states.
                 Answer::Limited | Answer::Pruned(_) if is_deferred && scope != Status::Exhausted => {
-                    let reason = format!(
-                        "the search for `{name}` reached its limit after {states}; raise the limit, or check liveness on a smaller model"
-                    );
+                    let reason = match &pile {
+                        Some(Piled { text, is_endless, capacity }) => {
+                            let growth =
+                                if *is_endless { "queues grow without end" } else { "messages pile up" };
+                            format!(
+                                "the search for `{name}` stopped after {states}, since {growth}: {text} were in flight; to decide it for bounded queues, set `capacity` to {capacity}"
+                            )
+                        }
+                        None => format!(
+                            "the search for `{name}` reached its limit after {states}; raise the limit, or check liveness on a smaller model"
+                        ),
+                    };
                     warnings.explain(Omission::Unchecked(name.clone()), reason);
                     omissions.push(Omission::Unchecked(name.clone()));
                     Status::LeftOut
@@ -122,6 +134,13 @@ impl Run<'_> {
                         "the prune `{prune}` cuts a run short, which leaves `{name}` open; there is no counterexample within the bound"
                     ),
                 },
+                Answer::Full(event) => {
+                    let subject =
+                        property.map_or("freedom from deadlock".to_owned(), |_| format!("`{name}`"));
+                    Status::Undecided {
+                        reason: format!("{subject} depends on the capacity: {event}; raise `capacity`"),
+                    }
+                }
                 Answer::Prevented(event) => prevented(property.map(|_| name.as_str()), event),
                 Answer::Limited | Answer::Finish(FinishAnswer::NotDecided { .. }) => {
                     is_limited = true;
@@ -144,6 +163,8 @@ impl Run<'_> {
         if is_limited {
             notes.push(format!("{clients}the liveness check is inconclusive after {states}"));
             self.show_if_worse(found);
+            let remarks = &mut self.report.details.remarks;
+            remarks.pile = remarks.pile.take().or(pile);
         } else if let Some(lost) = query.losses.filter(|_| scope == Status::Exhausted && !is_lazy) {
             notes.push(format!("with up to {} lost, there are {states}", counted(lost.into(), "message")));
         }

@@ -144,8 +144,10 @@ pub struct Query {
     first_campaign: u64,
     /// Whether the reduction begins only once it pays.
     reduces_late: bool,
-    /// Whether a breadth-first search is the long one of `auto`, which also tries the proof on weaker links.
+    /// Whether a breadth-first search is the long one of `auto`, which has rivals.
     weakens: bool,
+    /// The goals of the whole query, for which that search looks among its states.
+    sought: Vec<Predicate>,
     /// Whether [`Strategy::Auto`] keeps to the system's own links. Otherwise it also tries the proof on links that lose, duplicate or
     /// reorder messages, where code that relies on its links may end the process.
     pub no_weaker_links: bool,
@@ -165,6 +167,12 @@ pub struct Query {
     /// The number of messages that the checks of deadlock and liveness may lose. With any number, even 0, a crash can also fall
     /// between two sends. With `None`, every message arrives in the end.
     pub losses: Option<u16>,
+    /// The most messages on each link that consumes them, which makes a system that retries forever finite.
+    ///
+    /// It bounds the exhaustive searches and the checks of liveness, and a pass states it. A full link that may lose messages loses one,
+    /// and a step that would overfill a reliable link waits. Every counterexample is an execution on unbounded links, so walks ignore
+    /// it, and a deadlock or a livelock that only the bound causes is inconclusive.
+    pub capacity: Option<u16>,
     /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
     pub assumptions: Vec<Predicate>,
     /// The required properties that do not combine with the other options, and so need [a search of their own](deferred).

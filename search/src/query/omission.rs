@@ -77,6 +77,8 @@ pub enum Omission {
     UnknownReceiver(String),
     /// The liveness properties of drawn systems.
     DrawnLiveness,
+    /// The executions in which a link holds more messages than this; see [`Query::capacity`].
+    Capacity(u16),
 }
 
 impl Omission {
@@ -188,6 +190,7 @@ impl fmt::Display for Omission {
             }
             Self::UnknownReceiver(message) => write!(f, "{message}, an address that no node has"),
             Self::DrawnLiveness => f.write_str("liveness in the generated systems"),
+            Self::Capacity(count) => write!(f, "more than {} on a link", counted((*count).into(), "message")),
         }
     }
 }
@@ -215,6 +218,7 @@ pub(super) fn of_system(
     omissions.extend(results.coverage.unknown_receivers.iter().cloned().map(Omission::UnknownReceiver));
     omissions.extend(of_messages(&query.settings, start));
     omissions.extend(of_budgets(&remarks.actions));
+    omissions.extend(of_capacity(query, start).filter(|_| !query.strategy.samples()));
     let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;
     omissions.extend(query.settings.max_depth.filter(has_cut_a_walk).map(Omission::Depth));
     omissions
@@ -234,6 +238,10 @@ fn of_messages(settings: &Settings, start: &State) -> Vec<Omission> {
     omissions
         .extend((sees_sends && settings.faults.can_crash(start)).then_some(Omission::CrashesBetweenSends));
     omissions
+}
+
+pub(super) fn of_capacity(query: &Query, start: &State) -> Option<Omission> {
+    query.capacity.filter(|_| start.links().consume()).map(Omission::Capacity)
 }
 
 pub(super) fn of_budgets(actions: &[ActionUse]) -> impl Iterator<Item = Omission> {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use framework::model::Input;
 use framework::testing::{Event, guard};
+use tracefile::numbers::counted;
 
 use super::{Liveness, Query, Strategy};
 use crate::analysis::liveness::NO_INIT;
@@ -185,6 +186,16 @@ impl Query {
         let links = starts[0].links();
         if self.losses.is_some() && !links.may_lose() {
             return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
+        }
+        if let Some(capacity) = config.capacity {
+            let needed = starts.iter().map(State::longest_link).max().unwrap_or(0).max(1);
+            if needed > capacity.messages.into() {
+                let messages = capacity.messages;
+                return refuse(format!(
+                    "a link must hold {} from the start, so a capacity of {messages} is too small",
+                    counted(needed as u64, "message")
+                ));
+            }
         }
         if self.assumptions.is_empty() {
             return None;

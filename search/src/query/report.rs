@@ -8,6 +8,7 @@ use tracefile::numbers::counted;
 
 use super::allocation::Turn;
 use super::covered::Covered;
+use super::goals::Witness;
 use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
@@ -91,6 +92,8 @@ pub struct Details {
     pub(super) parts: Vec<String>,
     /// The searches for violations: at the clients' own pace, and perhaps with lazy ones.
     pub(super) paces: Vec<Covered>,
+    /// For each of the first goals, a state of that search which satisfies it.
+    pub(super) witnesses: Vec<Option<Witness>>,
 }
 
 impl Report {
@@ -160,8 +163,11 @@ impl Report {
         if let Some(pile) =
             self.details.remarks.pile.as_ref().filter(|_| self.conclusion == Conclusion::Undecided)
         {
-            self.warnings
-                .push(format!("messages pile up, so the search may never end: {pile} were in flight"));
+            let growth = match pile.is_endless {
+                true => "queues grow without end",
+                false => "messages pile up, so the search may never end",
+            };
+            self.warnings.push(format!("{growth}: {} were in flight", pile.text));
         }
         for Obligation { status, .. } in &self.obligations {
             if let Status::Undecided { reason } = status {

@@ -9,7 +9,7 @@ use super::report::{Details, Report};
 use super::start::Start;
 use super::warnings::Warnings;
 use super::{DEFAULT_STATES, Query, Strategy, budgets};
-use crate::config::Config;
+use crate::config::{Capacity, Config, Overflow};
 use crate::counterexample::record::system_of;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
@@ -77,6 +77,7 @@ impl Query {
                     reduce,
                     reduces_late,
                     is_auto: self.weakens,
+                    stops_early: self.may_fall_back() && !self.accept_bound && !self.no_weaker_links,
                     weaker,
                     plain_states: self.plain_states,
                     max_handler_calls: self.calls(),
@@ -219,6 +220,11 @@ impl Run<'_> {
             };
             let mut config = Config::new(settings, starts, &self.query.assumptions);
             config.tracker.clone_from(&self.query.tracker);
+            let links = starts[0].links();
+            let overflow = if links.may_lose() { Overflow::Loses } else { Overflow::Waits };
+            let capacity = self.query.capacity.filter(|_| links.consume());
+            config.capacity = capacity.map(|messages| Capacity { messages, overflow });
+
             let searched = search(starts, Config { ignored: self.query.ignored().clone(), ..config.clone() });
             warnings.collect(self.query, &starts[0], &config);
             match searched {

@@ -87,8 +87,11 @@ impl Run<'_> {
                     }
                 }
                 config.ignored = ignored.clone();
-                let (results, details) =
+                let sought = if is_lazy { &[] } else { self.query.sought() };
+                config.seek(sought, starts);
+                let (results, mut details) =
                     self.query.search(starts, &config, is_lazy.then_some("lazy"), pause)?;
+                details.witnesses = goals::witnesses(sought, &details.remarks, &starts[0]);
                 seen = Some(self.see(settings, starts, &results, details));
                 Ok(results)
             })
@@ -150,6 +153,7 @@ impl Run<'_> {
             if is_limited {
                 (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
                 all.remarks.would_weaken = details.remarks.would_weaken;
+                all.remarks.would_order = details.remarks.would_order;
                 all.remarks.pile = details.remarks.pile;
             }
             self.report.earlier.extend(earlier);
@@ -236,6 +240,14 @@ impl Run<'_> {
                 "`{name}` is proved, but it applied only on weaker links before the search on the real ones ended; to see whether it applies there, use a smaller system"
             );
             ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
+        }
+        if let Some(capacity) = query.capacity.filter(|it| remarks.longest_burst > usize::from(*it)) {
+            let burst = remarks.longest_burst;
+            let effect =
+                if seen.links.may_lose() { "some of them are always lost" } else { "it never happens" };
+            ledger.warnings.add(format!(
+                "a step sends {burst} messages on one link, so with a capacity of {capacity} {effect}; raise `capacity` to {burst}"
+            ));
         }
         let scope = Status::of(results, query.strategy.samples());
         let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;

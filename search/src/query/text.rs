@@ -30,6 +30,7 @@ impl Report {
             Omission::Pruned(prune) => Some(prune),
             _ => None,
         });
+        let capacity = self.omissions.iter().find(|omission| matches!(omission, Omission::Capacity(_)));
         one_line(&match self.conclusion {
             Conclusion::GoalNotFound if matches!(verdict, Verdict::BudgetSpent(_)) => {
                 format!(
@@ -40,6 +41,9 @@ impl Report {
                 format!(
                     "goal not found: no visited state satisfies `{goals}`; the prune `{prune}` cut the search short"
                 )
+            }
+            Conclusion::GoalNotFound if let Some(beyond) = capacity => {
+                format!("goal not found: no visited state satisfies `{goals}`, but it may take {beyond}")
             }
             Conclusion::GoalNotFound if *verdict == Verdict::Exhausted && !is_cut => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
@@ -72,6 +76,9 @@ impl Report {
             Conclusion::Passed if *verdict == Verdict::Exhausted && is_partial => {
                 "exhausted: every state of the model was visited, but it leaves out some real executions"
                     .to_owned()
+            }
+            Conclusion::Passed if let (Verdict::Exhausted, Some(beyond)) = (verdict, capacity) => {
+                format!("{verdict}, except those with {beyond}")
             }
             _ => verdict.to_string(),
         })

@@ -8,11 +8,13 @@ use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
 use super::covered::Covered;
+use super::goals::Witness;
 use super::ledger::OWN;
 use super::omission::Omission;
 use super::report::Report;
 use crate::model::state::State;
 use crate::results::{Coverage, Results, Stats, Verdict};
+use crate::storage::space::pile::Piled;
 use crate::strategy::exhaustive::Reduction;
 use crate::strategy::guided::Reach;
 
@@ -49,7 +51,9 @@ struct Searched {
     /// The reduction of that search.
     reduction: Option<Reduction>,
     /// The message that had piled up in it.
-    pile: Option<String>,
+    pile: Option<Piled>,
+    /// Its states that satisfy goals.
+    witnesses: Vec<Option<Witness>>,
     /// The notes of that search, or else of the last walks.
     notes: Vec<String>,
 }
@@ -72,6 +76,7 @@ impl Totals {
             searched.visited.clone_from(&details.paces);
             searched.reduction.clone_from(&details.reduction);
             searched.pile.clone_from(&details.remarks.pile);
+            searched.witnesses.clone_from(&details.witnesses);
         }
         if details.reach.is_none() || searched.visited.is_empty() {
             searched.notes.clone_from(&report.notes);
@@ -115,6 +120,15 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.weakening.is_some()))
     }
 
+    /// Returns whether it took the partial-order reduction to exhaust a system.
+    pub(super) fn has_persistent_sets(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.has_persistent_sets))
+    }
+
+    pub(super) fn witnesses(&self, system: usize) -> Vec<Option<Witness>> {
+        self.systems.get(&system).map(|it| it.witnesses.clone()).unwrap_or_default()
+    }
+
     /// Returns whether the longest walks of a system still reached new abstract states at their end.
     pub(super) fn is_growing(&self, system: usize) -> bool {
         self.systems.get(&system).is_some_and(|it| it.longest.1.growing)
@@ -126,9 +140,10 @@ impl Totals {
     }
 
     /// Returns whether walks can still find a failure in a system. In an exhausted one they check healing, and may not have seen all of
-    /// it: they still reach new abstract states, or it took the reduction to exhaust it.
+    /// it: they still reach new abstract states, or it took a reduction to exhaust it.
     pub(super) fn needs_walks(&self, system: usize) -> bool {
-        let is_open = |reach: &Reach| reach.healed.is_some() && (reach.growing || self.is_reduced(system));
+        let is_reduced = self.is_reduced(system) || self.has_persistent_sets(system);
+        let is_open = |reach: &Reach| reach.healed.is_some() && (reach.growing || is_reduced);
         self.systems.get(&system).is_none_or(|it| !it.is_complete || is_open(&it.longest.1))
     }
 

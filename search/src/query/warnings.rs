@@ -36,6 +36,12 @@ impl Warnings {
     pub(super) fn collect(&mut self, query: &Query, start: &State, config: &Config) {
         self.setup.extend(query.settings.check_addresses(start.addresses()).err());
         self.setup.extend(start.locals.iter().flat_map(|local| local.node.warnings()).map(str::to_owned));
+        if query.capacity.is_some() && !start.links().consume() {
+            self.add(
+                "`capacity` has no effect on duplicating links, which keep one copy of each message"
+                    .to_owned(),
+            );
+        }
         self.partial_ends.extend(config.partial_ends.to_vec());
         if let Some(flaw) = config.flaw.get() {
             self.add(format!(

@@ -8,6 +8,7 @@
 //! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
 //! Since version 3, the hash of the steps covers shared budgets and the steps of monitors. Since version 4, the progress of a plain
 //! search ends with a hash of the pruned states. Since version 5, a reduced search knows only the own events that some state has enabled.
+//! Since version 6, links that consume messages have symmetry.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -20,6 +21,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
+use crate::config::Config;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::{CHECKPOINT, Disk, DiskError};
@@ -31,7 +33,7 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 5;
+const VERSION: u32 = 6;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -103,7 +105,7 @@ impl Files {
     pub(crate) fn open(
         disk: &Disk,
         starts: &[State],
-        settings: &Settings,
+        settings: &Config,
         plan: Plan,
     ) -> Result<Self, DiskError> {
         let folder = disk.folder.clone();
@@ -150,6 +152,12 @@ impl Files {
             plan,
             last,
         };
+
+        let lacks_symmetry =
+            files.last.as_ref().is_some_and(|last| last.version < 6) && starts[0].links().consume();
+        if settings.symmetry && lacks_symmetry {
+            files.plan.difference = Some("an earlier release began this search without it".to_owned());
+        }
 
         // Such a search may have continued with impossible objects.
         let has_speculated = files.plan.mode == Mode::Reduced && starts[0].has_views();
@@ -313,18 +321,19 @@ fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option
 }
 
 impl Identity {
-    fn of(starts: &[State], settings: &Settings, reduce: bool) -> Self {
+    fn of(starts: &[State], settings: &Config, reduce: bool) -> Self {
         let mut hash = Xxh3::new();
         for start in starts {
             hash.update(&start.depth().to_le_bytes());
             // A state without canonical bytes has already ended the search.
             hash.update(&start.encode().unwrap_or_default());
         }
+        let capacity = settings.capacity.map(|capacity| format!(", capacity {}", capacity.messages));
         Self {
             version: VERSION,
             program: 0,
             starts: hash.digest(),
-            settings: settings_text(settings, reduce),
+            settings: settings_text(settings, reduce) + &capacity.unwrap_or_default(),
         }
     }
 

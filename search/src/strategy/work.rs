@@ -7,11 +7,58 @@ use crate::strategy::engine::Engine;
 /// An amount of CPU time.
 pub(crate) type Work = u64;
 
-/// Gets the work of an exhaustive search since the last call, and may run other searches meanwhile. Returns whether to continue.
-pub(crate) type Pause<'a> = &'a mut dyn FnMut(Work) -> bool;
+/// Is called between the rounds of an exhaustive search, and may run other searches meanwhile. Returns whether to continue.
+pub(crate) type Pause<'a> = &'a mut dyn FnMut(Paused<'_>) -> bool;
+
+/// The number of an exhaustive search's rivals.
+pub(crate) const RIVALS: usize = 2;
+
+/// An exhaustive search between two rounds.
+pub(crate) struct Paused<'a> {
+    /// Its work since the last pause.
+    pub(crate) work: Work,
+    /// They run only if the callee advances them.
+    pub(crate) rivals: [&'a mut dyn Rival; RIVALS],
+    /// Whether it has reached a limit, so that only a rival can still decide it.
+    pub(crate) is_over: bool,
+}
+
+/// Another way to the result of an exhaustive search.
+pub(crate) trait Rival {
+    /// Returns `None` unless it has something to do.
+    fn prospect(&self) -> Option<Prospect>;
+
+    /// Returns whether it should continue after the search has reached a limit.
+    fn runs_alone(&self, prospect: Prospect) -> bool {
+        prospect == Prospect::Gains
+    }
+
+    /// Runs for a short while, and returns that work.
+    fn advance(&mut self) -> Work;
+}
+
+/// What the sizes of both searches say about a rival.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Prospect {
+    /// It is likely to end first.
+    Gains,
+    Doubtful,
+}
 
 /// A step of a plain search.
 pub(crate) const PLAIN_STEP: Work = 4;
+
+/// The same in a system that has only queues.
+pub(crate) const QUEUE_STEP: Work = 2;
+
+/// A step in a persistent set, with its share of choosing the set.
+pub(crate) const PERSISTENT_STEP: Work = 6;
+
+/// The nodes of a system for which those two hold. A step copies its state, so it takes longer in proportion to more.
+pub(crate) const NODES_PER_STEP: usize = 6;
+
+/// Trying the invariants on one pair of nodes.
+pub(crate) const PAIR: Work = 1;
 
 /// A step of a reduced search.
 pub(crate) const REDUCED_STEP: Work = 15;
@@ -21,6 +68,9 @@ pub(crate) const LOSSY_STEP: Work = 10;
 
 /// The least for a step of a guided walk that checks linearizability, which it cannot cache.
 pub(crate) const MONITORED_STEP: Work = 250;
+
+/// The least for a step of a guided walk on reliable links, where handlers are small beside the rest of a step.
+pub(crate) const RELIABLE_WALK_STEP: Work = 200;
 
 /// The words of keys, and the messages in flight, that a reduced search on lossy links compares in one unit.
 pub(crate) const KEY_WORDS_PER_WORK: usize = 128;

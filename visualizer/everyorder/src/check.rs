@@ -84,6 +84,7 @@ const _: fn(Check, SearchOption) -> Check = |check, option| match option {
     SearchOption::Symmetry => check.symmetry(),
     SearchOption::Checkpoint(folder) => check.checkpoint(folder),
     SearchOption::Lose(messages) => check.lose(messages),
+    SearchOption::Capacity(messages) => check.capacity(messages),
     SearchOption::EventuallyAlways => check.eventually_always(),
     SearchOption::KeepGoing => check.keep_going(),
     SearchOption::Strict => check.strict(),
@@ -281,6 +282,12 @@ impl Check {
     /// Lets the checks of deadlock and liveness lose this many messages, and crash a node between two sends.
     pub fn lose(self, messages: u16) -> Self {
         self.with(SearchOption::Lose(messages))
+    }
+
+    /// Bounds the messages on each link that consumes them, so that a protocol which retries or gossips forever can be proved. A pass
+    /// states the bound, and a failure does not depend on it; see [`Query::capacity`].
+    pub fn capacity(self, messages: u16) -> Self {
+        self.with(SearchOption::Capacity(messages))
     }
 
     #[track_caller]

@@ -63,7 +63,7 @@ impl Graph<'_> {
 
     /// Describes an event that an assumption prevents in a state, and the way there.
     pub(super) fn prevention(&mut self, starts: &[State], state: u32) -> String {
-        let (trace, losses, _) = self.way_to(starts, state);
+        let when = self.when(starts, state);
         // An event may also choose between an excluded state and no change.
         let excluded = self.certain(state).filter(|edge| self.is(edge.to, Status::Excluded));
         let edge = self.prevented(state).chain(excluded).next().expect("the caller found one");
@@ -71,13 +71,17 @@ impl Graph<'_> {
         let excluded = self.space().state_ref(self.ids(edge.to));
         let assumption = self.stepper.engine.settings.excluding(&View::new(&excluded)).unwrap_or_default();
         let event = printed(&|| self.space().event(node, event).to_string());
+        format!("the assumption `{assumption}` rules out that {event} {when}")
+    }
+
+    /// Describes the way to a state: `after: server1's timer Tick fires; …`.
+    pub(super) fn when(&mut self, starts: &[State], state: u32) -> String {
+        let (trace, losses, _) = self.way_to(starts, state);
         let first = trace.events.len().saturating_sub(EVENTS_MAX);
         let listed = trace.events[first..].iter().map(|event| printed(&|| event.to_string()));
         let earlier = (first > 0).then(|| format!("{first} earlier events"));
         let way: Vec<String> = earlier.into_iter().chain(listed).chain(losses).collect();
-        let when =
-            if way.is_empty() { "at the start".to_owned() } else { format!("after: {}", way.join("; ")) };
-        format!("the assumption `{assumption}` rules out that {event} {when}")
+        if way.is_empty() { "at the start".to_owned() } else { format!("after: {}", way.join("; ")) }
     }
 }
 

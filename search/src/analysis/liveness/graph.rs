@@ -1,6 +1,7 @@
 //! The graph of all states and steps, with losses, in breadth-first order.
 
 use std::ops::Range;
+use std::sync::atomic::Ordering;
 
 use framework::testing::{Action, Locals, Predicate};
 use hashbrown::HashTable;
@@ -12,6 +13,7 @@ use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
+use crate::storage::space::pile::{ENDLESS_STATES, Pile};
 use crate::storage::space::{ComponentId, Fault, GROWTH_BYTES, Space};
 use crate::strategy::engine::{Ending, Found};
 use crate::strategy::properties::{Changed, Finding, Properties, Role};
@@ -44,6 +46,8 @@ pub(super) enum Status {
     Done,
     /// The state violates an assumption, so no run through it counts.
     Excluded,
+    /// A link holds more than its capacity. The step to the state is possible, but no run that takes it is checked.
+    Overfull,
 }
 
 /// The states that a system reaches and the steps between them. States are numbered in the order in which they were found.
@@ -68,16 +72,19 @@ pub(super) struct Graph<'s> {
     /// The number of the prune that holds in the states which are [`Status::Done`].
     done: Option<usize>,
     has_optional_actions: bool,
+    /// The number of states at which it next asks whether its queues are endless, and then gives up.
+    next_look: u64,
     /// `Exhausted`, or the limit that was reached.
     pub(super) verdict: Verdict,
 }
 
 impl<'s> Graph<'s> {
-    pub(super) fn new(stepper: Stepper<'s>, done: Option<usize>) -> Self {
+    pub(super) fn new(stepper: Stepper<'s>, done: Option<usize>, stops_early: bool) -> Self {
         let space = &stepper.engine.space;
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         Self {
             has_optional_actions: actions.any(Action::is_optional),
+            next_look: if stops_early { ENDLESS_STATES } else { u64::MAX },
             width: space.width() + 1,
             labels: vec![vec![Vec::new(); space.len() + 1]; space.len()],
             stepper,
@@ -188,7 +195,7 @@ impl<'s> Graph<'s> {
     fn expand_level(&mut self, mut level: Range<u32>) -> Result<(), Ending> {
         let mut steps = Steps::default();
         while !level.is_empty() {
-            if let Some(verdict) = self.budget_spent() {
+            if let Some(verdict) = self.budget_spent().or_else(|| self.look_at_queues()) {
                 self.verdict = verdict;
                 break;
             }
@@ -209,6 +216,21 @@ impl<'s> Graph<'s> {
         Ok(())
     }
 
+    /// Returns the verdict if queues grow without end, so that the rest of the budget could not complete the graph.
+    fn look_at_queues(&mut self) -> Option<Verdict> {
+        let states = self.status.len() as u64;
+        if states < self.next_look {
+            return None;
+        }
+        self.next_look = states * 2;
+
+        // A prune or an assumption may bound them.
+        let engine = &self.stepper.engine;
+        let is_bounded = engine.properties.has_read_network.load(Ordering::Relaxed);
+        let is_endless = !is_bounded && Pile::of_outboxes(&engine.space).is_endless(&engine.space);
+        is_endless.then_some(Verdict::BudgetSpent(Budget::States))
+    }
+
     /// Applies the prunes to some states. Those that none cuts get the status `others`.
     fn classify(&mut self, states: Range<u32>, others: Status) -> Result<(), Ending> {
         let engine = &self.stepper.engine;
@@ -216,6 +238,12 @@ impl<'s> Graph<'s> {
         let assumptions = engine.settings.assumptions.len();
         for (state, finding) in states.zip(findings) {
             let is_start = self.roots.get(state as usize).is_some_and(|(_, moves)| moves.is_empty());
+            let is_excluded = matches!(finding, Some(Finding::Pruned(prune)) if prune < assumptions);
+            if !is_excluded && self.overfull_node(state).is_some() {
+                self.status[state as usize] = Status::Overfull;
+                continue;
+            }
+
             let (prune, status) = match finding {
                 Some(Finding::Panics(predicate, panic)) => return Err(self.panicked(state, predicate, panic)),
                 Some(Finding::Pruned(prune)) if prune < assumptions => (prune, Status::Excluded),
@@ -232,6 +260,18 @@ impl<'s> Graph<'s> {
         Ok(())
     }
 
+    /// Returns a node that has more messages on one of its links than the capacity allows.
+    pub(super) fn overfull_node(&self, state: u32) -> Option<usize> {
+        let space = self.space();
+        space.capacity?;
+        (0..space.len()).find(|node| space.is_overfull(self.ids(state), *node))
+    }
+
+    /// Returns whether no run through a state is checked.
+    pub(super) fn is_outside(&self, state: u32) -> bool {
+        self.is(state, Status::Excluded) || self.is(state, Status::Overfull)
+    }
+
     fn findings(&self, properties: &Properties<'_>, states: Range<u32>) -> Vec<Option<Finding>> {
         properties.with_evaluator(|evaluator| {
             let mut check =
@@ -240,7 +280,7 @@ impl<'s> Graph<'s> {
         })
     }
 
-    /// Returns for each state whether a predicate holds in it. Excluded states count as `false`. An error is its panic.
+    /// Returns for each state whether a predicate holds in it. Those [outside](Self::is_outside) count as `false`. An error is its panic.
     pub(super) fn truth(&mut self, predicate: &Predicate) -> Result<Vec<bool>, Ending> {
         let supervision = self.stepper.engine.settings.supervision;
         let config =
@@ -252,7 +292,7 @@ impl<'s> Graph<'s> {
             let states = first..self.states().end.min(first + (1 << 14));
             for (state, finding) in (first..).zip(self.findings(&properties, states)) {
                 truth.push(match finding {
-                    _ if self.is(state, Status::Excluded) => false,
+                    _ if self.is_outside(state) => false,
                     Some(Finding::Panics(predicate, panic)) => {
                         return Err(self.panicked(state, predicate, panic));
                     }

@@ -3,6 +3,8 @@
 //! The main search stores no steps, skips those that commute, and never loses a message, since for safety a loss is only a message that
 //! has not arrived yet. Liveness needs all of these, so this explores the system again.
 
+mod capacity;
+mod choices;
 mod components;
 mod explain;
 mod fairness;
@@ -21,11 +23,12 @@ use self::fairness::Excluded;
 use self::graph::{Edge, Graph, NONE, Status, path_by};
 use self::steps::Stepper;
 use self::trap::FinishAnswer;
-use crate::config::Config;
+use crate::config::{Capacity, Config, Overflow};
 use crate::model::deadlock;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
 use crate::settings::Settings;
+use crate::storage::space::pile::{Pile, Piled};
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 
@@ -82,6 +85,8 @@ pub(crate) struct Questions<'a> {
     /// See [`Query::losses`](crate::Query::losses).
     pub(crate) losses: Option<u16>,
     pub(crate) max_handler_calls: u64,
+    /// Whether to give up on queues that grow without end, before the limit on states.
+    pub(crate) stops_early: bool,
 }
 
 /// The answer to one question.
@@ -95,6 +100,8 @@ pub(crate) enum Answer {
     Pruned(String),
     /// A run misses the goal only because an assumption prevents an event, which this describes.
     Prevented(String),
+    /// No run within the capacity violates the property, but some cannot continue there. This describes the link that is full.
+    Full(String),
     /// The answer to [`Liveness::CanFinish`].
     Finish(FinishAnswer),
 }
@@ -121,11 +128,50 @@ pub(crate) struct Answers {
     pub(crate) actions: Vec<ActionUse>,
     /// The number of states, in breadth-first order, that the limits did not keep from being expanded.
     pub(crate) expanded: u64,
+    /// The message that had piled up when a limit was reached.
+    pub(crate) pile: Option<Piled>,
 }
 
 /// Answers some questions. The results have the first counterexample, or else say how far the exploration got. Invariants, monitors
 /// and goals are ignored.
 pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>) -> (Results, Answers) {
+    // A dropped message would be a loss beyond the budget, so counterexamples come from links on which steps wait.
+    let waiting = config.capacity.map(|capacity| Capacity { overflow: Overflow::Waits, ..capacity });
+    let (results, mut answers) =
+        check_graph(starts, &Config { capacity: waiting, ..config.clone() }, questions);
+
+    if starts[0].links().may_lose() && results.verdict.is_without_finding() {
+        answer_with_drops(starts, config, questions, &mut answers);
+    }
+    (results, answers)
+}
+
+/// Asks again, on links that drop what does not fit, where waiting steps have left a question open.
+///
+/// Such links never stop a run, and have all runs within the capacity. So what holds on them is proved.
+fn answer_with_drops(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
+    let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
+    let holds =
+        |answer: &Answer| matches!(answer, Answer::Holds | Answer::Finish(FinishAnswer::Always { .. }));
+
+    let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));
+    let open = answers.properties.iter_mut().zip(questions.properties).filter(|(it, _)| is_full(&it.answer));
+    let (open, properties): (Vec<_>, Vec<_>) = open.map(|(it, property)| (it, property.clone())).unzip();
+    if stuck.is_none() && open.is_empty() {
+        return;
+    }
+
+    let (_, again) = check_graph(starts, config, Questions { stuck, properties: &properties, ..questions });
+    if let Some(answer) = again.deadlock.filter(holds) {
+        answers.deadlock = Some(answer);
+    }
+    for (open, again) in open.into_iter().zip(again.properties).filter(|(_, again)| holds(&again.answer)) {
+        *open = again;
+    }
+}
+
+/// Does the work of [`check`] on one graph.
+fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (Results, Answers) {
     let (invariants, step_invariants, goals) = Default::default();
     let mut monitors: Vec<Monitor> = Vec::new();
     for monitor in questions.properties.iter().flat_map(Liveness::histories) {
@@ -169,13 +215,16 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
         Err(results) => return (*results, Answers::default()),
     };
     engine.max_handler_calls = questions.max_handler_calls;
-    let graph = Graph::new(Stepper::new(engine, &starts[0], questions.losses), done);
+    let graph = Graph::new(Stepper::new(engine, &starts[0], questions.losses), done, questions.stops_early);
     let mut checker =
         Checker { graph, starts, restarting, counterexample: None, answers: Answers::default() };
     let ending = checker.run(questions);
     let Checker { mut graph, mut answers, counterexample, .. } = checker;
     answers.actions = ActionUse::of_tables(&starts[0], graph.space());
     answers.expanded = graph.states().take_while(|state| !graph.is(*state, Status::Open)).count() as u64;
+    if matches!(graph.verdict, Verdict::BudgetSpent(_)) {
+        answers.pile = Pile::of_outboxes(graph.space()).describe(graph.space());
+    }
     let (states, bytes) = (graph.states().end.into(), graph.bytes());
     let engine = &mut graph.stepper.engine;
     (engine.stats.states, engine.stats.bytes) = (states, bytes);
@@ -195,6 +244,8 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
 
 /// The runs that could violate a property.
 struct Suspects {
+    /// The states that satisfy the goal.
+    holds: Vec<bool>,
     /// The states in which they stay in the end.
     within: Vec<bool>,
     /// The states one of which they visit again and again, nearest first.
@@ -251,7 +302,8 @@ impl Checker<'_> {
             && triggers.iter().all(is_done);
         let lasting = self.lasting(property, &holds)?;
         let (answer, skips_a_node) = if let Liveness::CanFinish(goal) = property {
-            let (answer, losses) = self.graph.can_finish(self.starts, goal, holds);
+            let mut finishes = holds;
+            let (answer, losses) = self.graph.can_finish(self.starts, goal, &mut finishes);
             let note = |loss| format!("on the way into the trap of `{}`, {loss}", goal.name());
             self.answers.notes.extend(losses.into_iter().map(note));
             let is_certain = matches!(answer, FinishAnswer::Always { .. });
@@ -261,7 +313,11 @@ impl Checker<'_> {
                 !self.graph.traps(&mut finishes).is_empty()
                     || is_certain && self.graph.states().any(|state| is_unknown(state, &finishes))
             });
-            (Answer::Finish(answer), skips_a_node)
+            let blocked = self.graph.blocked(&Vec::from_iter(finishes.iter().map(|it| !it)), None);
+            match blocked.filter(|_| is_certain) {
+                Some(state) => (Answer::Full(self.graph.blockage(self.starts, state)), skips_a_node),
+                None => (Answer::Finish(answer), skips_a_node),
+            }
         } else {
             let answer = self.judge(property, &self.suspects(property, &triggers, &holds));
             let skips_a_node = lasting.filter(|_| self.counterexample.is_none()).is_some_and(|lasting| {
@@ -307,14 +363,16 @@ impl Checker<'_> {
 
     fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
         let mut held_up = None;
+        let mut blocked = self.graph.never_fitting();
         for state in self.graph.states() {
             let graph = &self.graph;
             let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
             // A step that changes only a history variable or the zone does not count as progress.
             let stays = |edge: &Edge| graph.space().have_same_system(graph.ids(state), graph.ids(edge.to));
             let is_idle = graph.is(state, Status::Expanded) && graph.space().is_idle(graph.ids(state));
-            let is_held_up = graph.certain(state).all(|edge| is_excluded(edge) || stays(edge))
-                && graph.certain(state).any(is_excluded);
+            let is_held_up = graph.certain(state).all(|edge| graph.is_outside(edge.to) || stays(edge))
+                && graph.certain(state).any(|edge| graph.is_outside(edge.to));
+            let is_assumed = graph.certain(state).any(is_excluded) && graph.overflow(state).is_none();
             if !is_idle && !is_held_up {
                 continue;
             }
@@ -330,10 +388,15 @@ impl Checker<'_> {
                 self.counterexample = Some((Verdict::Stuck { outcome }, trace));
                 return Ok(Answer::Violated);
             }
-            held_up.get_or_insert(state);
+            if is_assumed {
+                held_up.get_or_insert(state);
+            } else {
+                blocked = blocked.or(self.graph.overflow(state));
+            }
         }
         Ok(match held_up {
             Some(state) => Answer::Prevented(self.graph.prevention(self.starts, state)),
+            None if let Some(state) = blocked => Answer::Full(self.graph.blockage(self.starts, state)),
             None if self.graph.verdict == Verdict::Exhausted => Answer::Holds,
             None => Answer::Limited,
         })
@@ -345,9 +408,9 @@ impl Checker<'_> {
         let mut parents = vec![NONE; holds.len()];
         if matches!(property, Liveness::EventuallyAlways(_)) {
             let candidates = self.graph.states().filter(|state| !holds[*state as usize]).collect();
-            return Suspects { within: vec![true; holds.len()], candidates, parents };
+            return Suspects { holds: holds.to_vec(), within: vec![true; holds.len()], candidates, parents };
         }
-        let is_waiting = |state: u32| !holds[state as usize] && !self.graph.is(state, Status::Excluded);
+        let is_waiting = |state: u32| !holds[state as usize] && !self.graph.is_outside(state);
         let mut candidates: Vec<u32> = triggers.iter().copied().filter(|state| is_waiting(*state)).collect();
         let mut within = vec![false; holds.len()];
         candidates.iter().for_each(|state| within[*state as usize] = true);
@@ -362,7 +425,7 @@ impl Checker<'_> {
                 }
             }
         }
-        Suspects { within, candidates, parents }
+        Suspects { holds: holds.to_vec(), within, candidates, parents }
     }
 
     /// Looks for a fair run among the suspects of a property.
@@ -374,8 +437,7 @@ impl Checker<'_> {
             // A deadlock is easier to understand than a cycle.
             let at_rest =
                 candidates.iter().copied().find(|state| fair[*state as usize] != NONE && self.rests(*state));
-            self.counterexample =
-                Some(self.lasso(property, &suspects.parents, at_rest.unwrap_or(first), &fair));
+            self.counterexample = Some(self.lasso(property, suspects, at_rest.unwrap_or(first), &fair));
             return Answer::Violated;
         }
         let graph = &mut self.graph;
@@ -388,6 +450,9 @@ impl Checker<'_> {
                 let state = state.expect("the component is unfair if it has no such event");
                 return Answer::Prevented(graph.prevention(self.starts, state));
             }
+        }
+        if let Some(state) = graph.blocked(within, Some(&fair)) {
+            return Answer::Full(graph.blockage(self.starts, state));
         }
         let having =
             |status| graph.states().find(|state| within[*state as usize] && graph.is(*state, status));
@@ -406,10 +471,16 @@ impl Checker<'_> {
     }
 
     /// Returns the counterexample that goes to a state of a fair component, and then rests or repeats a round.
-    fn lasso(&mut self, property: &Liveness, parents: &[u32], begin: u32, fair: &[u32]) -> (Verdict, Trace) {
+    fn lasso(
+        &mut self,
+        property: &Liveness,
+        suspects: &Suspects,
+        begin: u32,
+        fair: &[u32],
+    ) -> (Verdict, Trace) {
         let round = if self.rests(begin) { Vec::new() } else { self.graph.round(begin, fair) };
         let graph = &mut self.graph;
-        let waiting = path_by(parents, begin);
+        let waiting = path_by(&suspects.parents, begin);
         let mut way = graph.moves_along(&[&graph.path_to(waiting[0]), &waiting[1..]].concat());
         way.1.extend(round.iter().flat_map(|turn| turn.moves.iter().cloned()));
         let (trace, mut remarks) = graph.trace(self.starts, &way);
@@ -420,6 +491,7 @@ impl Checker<'_> {
                 graph.space().addresses[node]
             ));
         }
+        remarks.extend(graph.unfair_choice(begin, &round, fair, &suspects.holds));
         if round.is_empty() && !matches!(property, Liveness::Eventually(_)) {
             remarks.insert(0, format!("this violates `{}`", property.name()));
         }

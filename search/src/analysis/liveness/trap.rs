@@ -94,7 +94,8 @@ impl Graph<'_> {
     /// Returns the states that reach neither a goal state nor a hidden one, and extends `finishes` from the goal states to those that
     /// reach one. Crashes, losses and optional actions never have to happen, so the way may not depend on them.
     pub(super) fn traps(&self, finishes: &mut [bool]) -> Vec<u32> {
-        let mut may_finish: Vec<bool> = self.states().map(|state| self.is_hidden(state)).collect();
+        let is_unknown = |state: u32| self.is_hidden(state) || self.is(state, Status::Overfull);
+        let mut may_finish: Vec<bool> = self.states().map(is_unknown).collect();
         let all = vec![true; finishes.len()];
         for members in Components::new(&all, |state| self.fair(state), |edge| self.is_certain(edge)).iter() {
             for reaches in [&mut *finishes, &mut may_finish] {
@@ -116,17 +117,17 @@ impl Graph<'_> {
         self.is(state, Status::Open) || self.is(state, Status::Pruned)
     }
 
-    /// Decides whether a goal is reachable from every state, given the states in which it holds. Also returns the losses on the way into
-    /// a trap, in words.
+    /// Decides whether a goal is reachable from every state, given the states in which it holds, and extends those as
+    /// [`traps`](Self::traps) does. Also returns the losses on the way into a trap, in words.
     pub(super) fn can_finish(
         &mut self,
         starts: &[State],
         goal: &Predicate,
-        mut finishes: Vec<bool>,
+        finishes: &mut [bool],
     ) -> (FinishAnswer, Vec<String>) {
         let goal_states = finishes.iter().filter(|holds| **holds).count() as u64;
         let mut hidden: Vec<u32> = self.states().filter(|state| self.is_hidden(*state)).collect();
-        let traps = self.traps(&mut finishes);
+        let traps = self.traps(finishes);
         let exhausted = self.verdict == Verdict::Exhausted;
         if let Some(first) = self.least(starts, &traps) {
             let at_rest = traps.iter().filter(|state| self.space().is_idle(self.ids(**state))).count() as u64;

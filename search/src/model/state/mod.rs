@@ -490,19 +490,24 @@ impl State {
         View::new(self)
     }
 
-    /// Returns the reason why a step at one node can disable an event at another, if it can. Commutation and symmetry assume that it cannot.
+    /// Returns the reason why the steps of one node depend on more than its component and the messages sent to it, if they do.
+    /// Commutation assumes that they do not.
     pub(crate) fn coupling(&self) -> Option<&'static str> {
-        let shares_budget = self.locals.iter().any(|local| local.shares_budget());
-        self.network_coupling().or(shares_budget.then_some("nodes share the budget of an action"))
-    }
-
-    /// Returns such a reason that the local states do not show, if there is one.
-    fn network_coupling(&self) -> Option<&'static str> {
         if self.links.consume() {
             Some("a delivery takes its message out of the network")
         } else {
-            self.zone.as_ref().map(|_| TIMED)
+            self.coupling_of_nodes()
         }
+    }
+
+    /// Returns such a reason other than the links. Symmetry assumes that there is none.
+    pub(crate) fn coupling_of_nodes(&self) -> Option<&'static str> {
+        let of_time = self.zone.as_ref().map(|_| TIMED);
+        of_time.or(self.shares_budget().then_some("nodes share the budget of an action"))
+    }
+
+    pub(crate) fn shares_budget(&self) -> bool {
+        self.locals.iter().any(|local| local.shares_budget())
     }
 
     /// Returns the number of calls of persist in the handler of `event` before which a crash may happen.

@@ -33,6 +33,12 @@ impl State {
         }
     }
 
+    /// Returns the most messages on one link, if links consume them.
+    pub(crate) fn longest_link(&self) -> usize {
+        let links = self.outboxes.iter().flat_map(|outbox| outbox.as_slice().chunk_by(|a, b| a.0 == b.0));
+        links.map(<[_]>::len).max().unwrap_or(0)
+    }
+
     /// Returns the message that has to arrive before one from node `i`.
     pub(super) fn blocker(&self, i: usize, message: &(Address, Payload)) -> Option<&Payload> {
         self.outboxes.get(i)?.blocker(self.links, message)

@@ -44,6 +44,7 @@ impl Attempt for Exhaustive {
     fn adapt(&self, _: Turn, query: &mut Query) {
         query.reduce = true;
         query.weakens = true;
+        query.sought.clone_from(&query.reachable);
         query.strict &= self.has_idle_property;
         query.plain_states = self.plain_states;
         query.reduces_late = self.reduces_late;

@@ -6,6 +6,7 @@ mod attempt;
 mod exhaustive;
 mod generated;
 mod progress;
+pub(super) mod rivals;
 mod scheduler;
 mod shallow;
 mod walks;
@@ -181,12 +182,16 @@ impl Query {
     ) -> Result<(), QueryError> {
         let (reduce, results) = (totals.is_reduced(OWN), report.results.clone());
         let weakens = totals.is_weakened(OWN);
+        report.details.witnesses = totals.witnesses(OWN);
         let walks = (Strategy::Guided, self.budget());
         let exhaustive = (Strategy::Bfs, self.budget());
         let searches: &[_] = match totals.is_complete(OWN) {
             false => &[walks, exhaustive],
-            // Reaching a goal breadth first takes about as long as the proof, and far longer if that had weaker links.
-            true if weakens || reduce && results.stats.states > GOAL_STEPS => {
+            // Reaching a goal breadth first takes about as long as the proof, and far longer if that was a rival's.
+            true if weakens
+                || totals.has_persistent_sets(OWN)
+                || reduce && results.stats.states > GOAL_STEPS =>
+            {
                 &[(Strategy::Guided, self.budget().min(GOAL_STEPS)), exhaustive, walks]
             }
             // A goal that reads the network turns the reduction off.

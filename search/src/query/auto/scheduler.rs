@@ -4,13 +4,14 @@
 //! has done the least [work](crate::strategy::work). Work is counted and not timed, so the order is the same on every machine.
 //!
 //! A turn is one search. A long search reports its work after each round, and pauses while the other attempts catch up with it. So it
-//! never starts over for their sake, and no attempt needs a thread of its own.
+//! never starts over for their sake. Its [rivals](super::rivals) get their turns in those pauses too, and their work counts as its own.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::Instant;
 
 use super::attempt::{Applies, Attempt};
 use super::progress::Progress;
+use super::rivals::Shares;
 use super::{SearchDrawn, Unsearched};
 use crate::query::allocation::Turn;
 use crate::query::ledger::OWN;
@@ -188,14 +189,16 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
 
             let reserved_states = room.reserved_states + turn.states;
             let known_failures = self.progress.failures.len();
-            query.run_pausing(start, &mut |work| {
+            let mut spend = |work| {
                 if in_pauses.is_continue() {
                     self.accounts[number].work += work;
                     let work = self.accounts[number].work;
                     in_pauses = self.catch_up(Room { work, reserved_states, memory: Some(memory / 4) });
                 }
                 in_pauses.is_continue() && self.progress.failures.len() == known_failures
-            })
+            };
+            let mut shares = Shares::default();
+            query.run_pausing(start, &mut |paused| shares.serve(paused, &mut spend))
         } else {
             query.run(start)
         };

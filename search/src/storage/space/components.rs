@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use hashbrown::HashTable;
 
+use super::outboxes::{NO_OUTBOX, OutboxId};
 use super::{EventId, LocalId};
 
 /// The number of a component among those of its node.
@@ -19,10 +20,12 @@ pub(crate) type ComponentId = u32;
 pub(crate) struct Successor {
     pub(crate) hash: u64,
     pub(crate) id: ComponentId,
+    /// The messages of the step, if it has some and links consume them; else [`NO_OUTBOX`].
+    pub(crate) sent: OutboxId,
 }
 
 /// Fills the part of a row that is not used yet.
-const NO_SUCCESSOR: Successor = Successor { hash: 0, id: ComponentId::MAX };
+const NO_SUCCESSOR: Successor = Successor { hash: 0, id: ComponentId::MAX, sent: NO_OUTBOX };
 
 /// The places of the start of a component's row and of its hash in its record. The sets follow.
 const ROW: usize = 0;
@@ -121,6 +124,7 @@ impl Layout {
     }
 
     /// Returns the words of the set of messages to a receiver.
+    #[inline]
     pub(crate) fn out(&self, receiver: usize) -> Range<usize> {
         self.out_start[receiver]..self.out_start[receiver] + self.out_words[receiver]
     }
@@ -131,14 +135,17 @@ impl Layout {
     }
 
     /// Returns the words of the set of timers that may fire.
+    #[inline]
     pub(crate) fn timers(&self) -> Range<usize> {
         self.out(self.out_start.len() - 1)
     }
 
+    #[inline]
     pub(crate) fn no_op(&self, group: usize) -> usize {
         self.no_op_start[group]
     }
 
+    #[inline]
     pub(crate) fn known(&self, group: usize) -> usize {
         self.known_start[group]
     }
@@ -148,6 +155,7 @@ impl Layout {
     }
 
     /// Returns the words of all masks of known events.
+    #[inline]
     pub(crate) fn all_known(&self) -> Range<usize> {
         self.known_start[0]..self.stride
     }
@@ -213,6 +221,7 @@ impl Components {
         &self.hashes
     }
 
+    #[inline]
     pub(crate) fn record(&self, layout: &Layout, id: ComponentId) -> &[u64] {
         let start = id as usize * layout.stride;
         &self.records[start..start + layout.stride]
@@ -300,13 +309,13 @@ impl Components {
         &mut self,
         layout: &Layout,
         id: ComponentId,
-        learned: impl Iterator<Item = (EventId, Option<ComponentId>)>,
+        learned: impl Iterator<Item = (EventId, Option<Successor>)>,
     ) {
         let start = id as usize * layout.stride;
         let mut successors: Vec<(EventId, Successor)> = Vec::new();
         for (event, successor) in learned {
             match successor {
-                Some(id) => successors.push((event, Successor { hash: self.hash(id), id })),
+                Some(successor) => successors.push((event, successor)),
                 None => {
                     let mask = start + layout.no_op(event.group());
                     set_bit(&mut self.records[mask..mask + layout.words(event.group())], event.bit());
@@ -365,6 +374,19 @@ impl Components {
 
     /// Returns the known successor of a component, if there is one.
     pub(crate) fn successor(&self, layout: &Layout, id: ComponentId, event: EventId) -> Option<ComponentId> {
+        self.step(layout, id, event).map(|successor| successor.id)
+    }
+
+    /// Returns whether an event is known to change nothing at a component.
+    #[inline]
+    pub(super) fn ignores(&self, layout: &Layout, id: ComponentId, event: EventId) -> bool {
+        let word = id as usize * layout.stride + layout.no_op(event.group()) + event.bit() / 64;
+        self.records[word] >> (event.bit() % 64) & 1 == 1
+    }
+
+    /// Returns the entry for an event in the row of a component, if there is one.
+    #[inline(always)]
+    pub(crate) fn step(&self, layout: &Layout, id: ComponentId, event: EventId) -> Option<Successor> {
         let record = self.record(layout, id);
         let word = layout.known(event.group()) + event.bit() / 64;
         let bit = 1_u64 << (event.bit() % 64);
@@ -373,7 +395,7 @@ impl Components {
         }
         let before = count_ones(&record[layout.all_known().start..word])
             + (record[word] & (bit - 1)).count_ones() as usize;
-        Some(self.rows[row_start(record) + before].id)
+        Some(self.rows[row_start(record) + before])
     }
 
     /// Calls `visit` with every event whose successor is known, and the successor.
@@ -383,12 +405,22 @@ impl Components {
         id: ComponentId,
         mut visit: impl FnMut(EventId, ComponentId),
     ) {
+        self.for_each_in_row(layout, id, |event, successor| visit(event, successor.id));
+    }
+
+    /// Does the same with the whole entries of its row.
+    pub(crate) fn for_each_in_row(
+        &self,
+        layout: &Layout,
+        id: ComponentId,
+        mut visit: impl FnMut(EventId, Successor),
+    ) {
         let record = self.record(layout, id);
         let mut row = row_start(record);
         for group in 0..layout.in_words.len() {
             let start = layout.known(group);
             for_each_bit(&record[start..start + layout.words(group)], |bit| {
-                visit(EventId::new(group, bit), self.rows[row].id);
+                visit(EventId::new(group, bit), self.rows[row]);
                 row += 1;
             });
         }
@@ -427,8 +459,13 @@ pub(crate) fn set_bit(words: &mut [u64], bit: usize) {
     words[bit / 64] |= 1 << (bit % 64);
 }
 
+#[inline]
 pub(crate) fn count_ones(words: &[u64]) -> usize {
-    words.iter().map(|word| word.count_ones() as usize).sum()
+    let mut count = 0;
+    for word in words {
+        count += word.count_ones() as usize;
+    }
+    count
 }
 
 pub(crate) fn for_each_bit(words: &[u64], mut visit: impl FnMut(usize)) {

@@ -12,20 +12,22 @@ struct Pair {
     /// Hashes of the content, so they are the same on every machine.
     hashes: Vec<u64>,
     by_content: HashTable<u32>,
-    bytes: u64,
 }
 
 /// All messages, by sender and receiver. The receiver one past the last node stands for all unknown addresses.
 pub(crate) struct Messages {
     nodes: usize,
     pairs: Vec<Pair>,
+    count: usize,
+    bytes: u64,
 }
 
 impl Messages {
     pub(super) fn new(nodes: usize) -> Self {
-        Self { nodes, pairs: (0..nodes * (nodes + 1)).map(|_| Pair::default()).collect() }
+        Self { nodes, pairs: (0..nodes * (nodes + 1)).map(|_| Pair::default()).collect(), count: 0, bytes: 0 }
     }
 
+    #[inline]
     fn pair(&self, from: usize, to: usize) -> &Pair {
         &self.pairs[from * (self.nodes + 1) + to]
     }
@@ -58,7 +60,8 @@ impl Messages {
         assert!(number < 1 << super::BIT_BITS, "fewer than 2^20 messages between two nodes");
         pair.envelopes.push(envelope());
         pair.hashes.push(hash);
-        pair.bytes += 160 + message.bytes().len() as u64;
+        self.count += 1;
+        self.bytes += 160 + message.bytes().len() as u64;
         let hashes = &pair.hashes;
         pair.by_content.insert_unique(hash, number, |number| hashes[*number as usize]);
         number
@@ -80,6 +83,7 @@ impl Messages {
     }
 
     /// Returns the number of messages from `from` to `to`.
+    #[inline]
     pub(crate) fn count(&self, from: usize, to: usize) -> usize {
         self.pair(from, to).envelopes.len()
     }
@@ -91,10 +95,10 @@ impl Messages {
 
     /// Returns the number of messages.
     pub(crate) fn len(&self) -> usize {
-        self.pairs.iter().map(|pair| pair.envelopes.len()).sum()
+        self.count
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.pairs.iter().map(|pair| pair.bytes).sum()
+        self.bytes
     }
 }

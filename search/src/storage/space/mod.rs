@@ -10,12 +10,14 @@
 //! depend on the number of threads.
 
 mod audit;
+mod capacity;
 mod components;
 mod fairness;
 mod messages;
 mod monitors;
 mod outboxes;
 pub(crate) mod pile;
+mod queues;
 mod resolve;
 mod steps;
 mod symmetry;
@@ -27,6 +29,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use ahash::AHashMap;
+use capacity::Losses;
 use components::LocalPart;
 use framework::Address;
 use framework::model::{self, Environment, Input, enabled};
@@ -38,7 +41,7 @@ use hashbrown::HashTable;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::config::Config;
+use crate::config::{Capacity, Config};
 use crate::model::faults::{Faults, Used};
 use crate::model::ignored::Ignored;
 use crate::model::observe;
@@ -51,6 +54,7 @@ pub(crate) use components::{
 use messages::Messages;
 use monitors::{MonitorFault, MonitorTable};
 use outboxes::Outboxes;
+pub(crate) use queues::{Change, Enabled, Lookup};
 pub(crate) use resolve::{Fault, FaultKind, Miss};
 pub(crate) use symmetry::Symmetry;
 pub(crate) use zones::Covers;
@@ -91,6 +95,7 @@ const CRASH_BIT: usize = 0;
 const RESTART_BIT: usize = 1;
 
 impl EventId {
+    #[inline]
     pub(crate) fn new(group: usize, bit: usize) -> Self {
         assert!(group < GROUPS_MAX && bit < 1 << BIT_BITS);
         #[expect(clippy::cast_possible_truncation, reason = "checked where groups and bits are made")]
@@ -107,10 +112,12 @@ impl EventId {
         self.into()
     }
 
+    #[inline]
     pub(crate) fn group(self) -> usize {
         (self.0 >> BIT_BITS) as usize
     }
 
+    #[inline]
     pub(crate) fn bit(self) -> usize {
         (self.0 & ((1 << BIT_BITS) - 1)) as usize
     }
@@ -212,6 +219,13 @@ pub(crate) struct Space {
     pub(crate) links: Links,
     /// For each node, if links consume messages; else empty.
     outboxes: Vec<Outboxes>,
+    /// Whether the settings let messages through, by sender and receiver.
+    connected: Vec<bool>,
+    pub(crate) capacity: Option<Capacity>,
+    losses: Losses,
+    /// The most messages that one known step sends on one link that consumes them.
+    pub(crate) longest_burst: usize,
+    shares_budget: bool,
     /// `None` unless the system states a drift.
     zones: Option<Box<Zones>>,
     /// See [`State::coupling`].
@@ -302,11 +316,15 @@ impl Space {
         let mut space = Self {
             messages: Messages::new(addresses.len()),
             links: start.links(),
-            outboxes: addresses
+            outboxes: addresses.iter().filter(|_| start.links().consume()).map(|_| Outboxes::new()).collect(),
+            connected: addresses
                 .iter()
-                .filter(|_| start.links().consume())
-                .map(|_| Outboxes::default())
+                .flat_map(|from| addresses.iter().map(|to| settings.delivery.may_deliver(*from, *to)))
                 .collect(),
+            capacity: settings.capacity,
+            losses: Losses::default(),
+            longest_burst: 0,
+            shares_budget: start.shares_budget(),
             zones: start.zone.as_ref().map(|_| Box::new(Zones::new())),
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),
             sees_all,
@@ -342,6 +360,7 @@ impl Space {
     }
 
     /// Returns the number of nodes.
+    #[inline]
     pub(crate) fn len(&self) -> usize {
         self.addresses.len()
     }
@@ -353,6 +372,7 @@ impl Space {
     }
 
     /// Returns the group of a node's own events in event numbers: one past the senders.
+    #[inline]
     fn own_group(&self) -> usize {
         self.len()
     }
@@ -496,8 +516,11 @@ impl Space {
     /// of the rest.
     #[inline]
     pub(crate) fn hash_of(&self, ids: &[ComponentId]) -> u64 {
-        let nodes = ids.iter().zip(&self.nodes);
-        nodes.fold(self.rest_hash(ids), |sum, (id, node)| sum.wrapping_add(node.components.hash(*id)))
+        let mut sum = self.rest_hash(ids);
+        for (i, node) in self.nodes.iter().enumerate() {
+            sum = sum.wrapping_add(node.components.hash(ids[i]));
+        }
+        sum
     }
 
     /// Returns [`hash_of`](Self::hash_of) as a function for many states.

@@ -3,7 +3,8 @@
 use framework::testing::guard;
 use tracefile::numbers::grouped;
 
-use super::{EventId, Space};
+use super::outboxes::NO_OUTBOX;
+use super::{ComponentId, EventId, Space};
 
 /// The number of copies from which a message counts as piling up.
 const COPIES_MIN: usize = 5;
@@ -14,6 +15,22 @@ const OUTBOXES_MAX: usize = 100_000;
 /// The copies of a message, and the bytes of all outboxes, from which a search counts as endless.
 const ENDLESS_COPIES: usize = 1_000;
 const ENDLESS_BYTES: usize = 256 << 20;
+
+/// The states after which a search without a limit of the user's gives up on [endless](Pile::is_endless) queues.
+pub(crate) const ENDLESS_STATES: u64 = 100_000;
+
+/// The most components through which a cycle of timers is followed.
+const CYCLE_MAX: usize = 64;
+
+/// A large pile, as a report shows it.
+#[derive(Clone, Debug)]
+pub(crate) struct Piled {
+    /// ``14 copies of `Data` from server1 to server2``.
+    pub(crate) text: String,
+    pub(crate) is_endless: bool,
+    /// A capacity to try.
+    pub(crate) capacity: usize,
+}
 
 /// The largest pile so far.
 #[derive(Default)]
@@ -48,6 +65,17 @@ impl Pile {
         self.copies > before.copies && self.copies >= ENDLESS_COPIES && space.outbox_bytes() >= ENDLESS_BYTES
     }
 
+    /// Returns whether it is large, and its sender can go on sending forever without receiving anything.
+    pub(crate) fn is_endless(&self, space: &Space) -> bool {
+        let Some((_, event)) = self.delivery.filter(|_| self.copies >= COPIES_MIN) else { return false };
+        let sender = event.group();
+        let mut components = 0..space.nodes[sender].components.len() as ComponentId;
+        // Time can force a node to wait for another.
+        space.capacity.is_none()
+            && !space.is_timed()
+            && components.any(|id| sends_in_cycle(space, sender, id))
+    }
+
     /// Examines the messages that are in flight together.
     pub(crate) fn add(&mut self, mut deliveries: Vec<(usize, EventId)>) {
         deliveries.sort_unstable();
@@ -59,16 +87,37 @@ impl Pile {
         }
     }
 
-    /// Describes it, if it is large: ``14 copies of `Data` from server1 to server2``.
-    pub(crate) fn text(&self, space: &Space) -> Option<String> {
-        let (to, event) = self.delivery.filter(|_| self.copies >= COPIES_MIN)?;
+    /// Describes it, if it is large and no capacity bounds it.
+    pub(crate) fn describe(&self, space: &Space) -> Option<Piled> {
+        let (to, event) = self.delivery.filter(|_| self.copies >= COPIES_MIN && space.capacity.is_none())?;
         let envelope = space.messages.envelope(event.group(), to, event.bit());
         let kind = guard::catch(|| envelope.message.kind()).ok()?;
-        Some(format!(
+        let text = format!(
             "{} copies of `{kind}` from {} to {}",
             grouped(self.copies as u64),
             envelope.from,
             envelope.to
-        ))
+        );
+        Some(Piled { text, is_endless: self.is_endless(space), capacity: space.longest_burst.max(2) })
     }
+}
+
+/// Returns whether a timer or an action sends something at a component, and others lead back there.
+fn sends_in_cycle(space: &Space, node: usize, start: ComponentId) -> bool {
+    let steps = |id: ComponentId| {
+        let own = space.own_events(node, id).filter(|event| space.faults_of(*event) == 0);
+        own.filter_map(move |event| space.nodes[node].components.step(&space.layouts[node], id, event))
+    };
+
+    let mut reached = Vec::from_iter(steps(start).filter(|step| step.sent != NO_OUTBOX).map(|step| step.id));
+    let mut done = 0;
+    while done < reached.len().min(CYCLE_MAX) && !reached.contains(&start) {
+        for step in steps(reached[done]) {
+            if !reached.contains(&step.id) {
+                reached.push(step.id);
+            }
+        }
+        done += 1;
+    }
+    reached.contains(&start)
 }

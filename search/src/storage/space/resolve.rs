@@ -6,7 +6,8 @@ use framework::testing::guard::{UNREPEATABLE, UNSUPPORTED};
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
 
-use super::components::{FaultyEvents, Source};
+use super::components::{FaultyEvents, Source, Successor};
+use super::outboxes::NO_OUTBOX;
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
@@ -90,7 +91,7 @@ impl Space {
         self.prove_symmetry(&worked_out, pool, handler_time);
         self.widen();
         let mut faults = Vec::new();
-        let mut learned: Vec<(EventId, Option<ComponentId>)> = Vec::new();
+        let mut learned: Vec<(EventId, Option<Successor>)> = Vec::new();
         for of_component in misses.chunk_by(|a, b| (a.node, a.component) == (b.node, b.component)) {
             let Miss { node, component, .. } = of_component[0];
             let i = node as usize;
@@ -113,11 +114,13 @@ impl Space {
                     || self.moves_deadline(i, component, miss.event)
                     || self.seeks_deadlocks && self.crashes(miss.event);
                 let stays = is_step.then_some(component);
+                let mut sends = NO_OUTBOX;
                 let successor = match transition.expect("every missing transition was worked out") {
                     Transition::Change { local, sent } if self.links.consume() => {
-                        let sends = self.note_sends(i, (component, miss.event), &sent);
-                        let is_step = sends || self.consumed(i, miss.event).is_some();
+                        sends = self.note_sends(i, &sent);
+                        let is_step = sends != NO_OUTBOX || self.consumed(i, miss.event).is_some();
                         self.intern_component(i, local, Some(component), &[])
+                            .inspect(|successor| self.include_successor(i, *successor))
                             .or(is_step.then_some(component))
                             .or(stays)
                     }
@@ -131,6 +134,8 @@ impl Space {
                         None
                     }
                 };
+                let components = &self.nodes[i].components;
+                let successor = successor.map(|id| Successor { hash: components.hash(id), id, sent: sends });
                 learned.push((miss.event, successor));
             }
             let layout = &self.layouts[i];

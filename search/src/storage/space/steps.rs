@@ -83,8 +83,12 @@ impl Space {
         self.for_each_step(from, |node, event, successor| {
             if successor == Some(to[node]) {
                 let mut after = from.to_vec();
-                found =
-                    (self.advance(&mut after, node, event, to[node]) && after == to).then_some((node, event));
+                let is_known = self.advance(&mut after, node, event, to[node]);
+                let others = self.other_losses(from, node, event);
+                if let Some(outbox) = others.iter().find(|outbox| **outbox == to[self.outbox_word(node)]) {
+                    after[self.outbox_word(node)] = *outbox;
+                }
+                found = (is_known && after == to).then_some((node, event));
             }
             found.is_none()
         });
@@ -114,6 +118,7 @@ impl Space {
     }
 
     /// Returns whether some node may choose.
+    #[inline]
     pub(crate) fn has_choices(&self) -> bool {
         self.choosing.is_some()
     }

@@ -1,7 +1,7 @@
 //! Servers that are alike: what a state becomes when they exchange their places, and the proof that nothing else changes.
 //!
 //! A **permutation** gives nodes each other's addresses, also inside of what they hold and send. The permutations that keep
-//! the start as it is form a group. They take locals, messages, timers and components to others, the **images**. These
+//! the start as it is form a group. They take locals, messages, timers, components and outboxes to others, the **images**. These
 //! are interned like all others, so an image is a number in a table.
 //!
 //! A state stands for all its images if they behave as it does. That is proven: whenever a handler has run, it also runs
@@ -13,14 +13,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::{Local, Payload, PendingTimer, Renamings};
+use framework::model::Outbox;
+use framework::testing::{Links, Local, Payload, PendingTimer, Renamings};
 
 use super::components::for_each_bit;
+use super::outboxes::{Message, OutboxId};
 use super::resolve::WorkedOut;
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space, Transition};
 use crate::model::order;
 use crate::model::pool::Pool;
-use crate::model::state::{Sent, State};
+use crate::model::state::State;
 use crate::settings::Settings;
 use framework::testing::guard;
 
@@ -30,7 +32,7 @@ const PERMUTATIONS_MAX: usize = 120;
 /// The number of a permutation; 0 exchanges nothing.
 pub(crate) type Permutation = usize;
 
-/// A node of the system and the number of something that it has: a local, a component, an own event, a message.
+/// A node of the system and the number of something that it has: a local, a component, an own event, a message, an outbox.
 type Thing = (usize, u32);
 
 /// The permutations of a system's nodes that keep the start as it is.
@@ -39,6 +41,8 @@ struct Group {
     places: Vec<Vec<usize>>,
     /// By two permutations the one that has the effect of the first and then the second.
     after: Vec<Vec<u8>>,
+    /// The nodes that every permutation leaves in their places.
+    fixed: Vec<usize>,
 }
 
 /// The images of things of one kind.
@@ -62,11 +66,14 @@ pub(crate) struct Symmetry {
     components: Images,
     /// The hashes of the images of components.
     hashes: Vec<u64>,
+    outboxes: Images,
+    /// The hashes of the images of outboxes.
+    outbox_hashes: Vec<u64>,
     /// The first difference between servers that looked alike.
     difference: Option<String>,
 }
 
-/// The state of an orbit that stands for all others: the one with the least hash.
+/// The state of an orbit that stands for all others, chosen by hash.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Representative {
     pub(crate) hash: u64,
@@ -85,7 +92,8 @@ impl Group {
             places.iter().map(|second| numbers.get(&both(second)[..]).copied()).collect()
         };
         let after = places.iter().map(after_one).collect::<Option<_>>()?;
-        Some(Self { places, after })
+        let fixed = (0..places[0].len()).filter(|i| places.iter().all(|places| places[*i] == *i)).collect();
+        Some(Self { places, after, fixed })
     }
 
     fn len(&self) -> usize {
@@ -111,6 +119,24 @@ impl Images {
     fn image(&self, group: &Group, thing: Thing, permutation: Permutation) -> u32 {
         let (start, places) = self.orbit(group, thing);
         self.images[start + usize::from(places[permutation])]
+    }
+
+    /// Adds the hash of each image of a thing to the sum of its permutation. `hashes` has those of all images, in their order.
+    #[inline(always)]
+    fn add_hashes(&self, group: &Group, thing: Thing, hashes: &[u64], sums: &mut [u64]) {
+        let (start, places) = self.orbit(group, thing);
+        let of_thing = &hashes[start..start + sums.len()];
+        let places = &places[..sums.len()];
+        for (permutation, sum) in sums.iter_mut().enumerate() {
+            *sum = sum.wrapping_add(of_thing[usize::from(places[permutation])]);
+        }
+    }
+
+    /// Returns one of those hashes.
+    #[inline(always)]
+    fn hash(&self, group: &Group, thing: Thing, hashes: &[u64], permutation: Permutation) -> u64 {
+        let (start, places) = self.orbit(group, thing);
+        hashes[start + usize::from(places[permutation])]
     }
 
     fn bytes(&self) -> usize {
@@ -164,8 +190,9 @@ impl Symmetry {
 
     /// Returns the approximate bytes of the tables.
     pub(super) fn bytes(&self) -> usize {
-        let images = [&self.locals, &self.own_events, &self.messages, &self.components];
-        images.into_iter().map(Images::bytes).sum::<usize>() + self.hashes.capacity() * 8
+        let images = [&self.locals, &self.own_events, &self.messages, &self.components, &self.outboxes];
+        let hashes = self.hashes.capacity() + self.outbox_hashes.capacity();
+        images.into_iter().map(Images::bytes).sum::<usize>() + hashes * 8
     }
 
     /// Returns the image of an event at a node.
@@ -181,7 +208,7 @@ impl Symmetry {
         EventId::new(layer * space.groups() + group, bit as usize)
     }
 
-    /// Returns the image of messages that a node has sent, sorted.
+    /// Returns the image of messages that a node has sent, in their order.
     fn sent(
         &self,
         space: &Space,
@@ -195,9 +222,7 @@ impl Symmetry {
             let to = places.get(receiver).map_or(*to, |place| u16::try_from(*place).expect("it was one"));
             (to, self.messages.image(&self.group, (space.link(node, receiver), *bit), permutation))
         };
-        let mut sent: Vec<(u16, u32)> = sent.iter().map(image).collect();
-        sent.sort_unstable();
-        sent
+        sent.iter().map(image).collect()
     }
 
     /// Returns the image of an event's effect on a local of a node.
@@ -218,19 +243,19 @@ impl Symmetry {
     }
 }
 
-/// Returns whether two effects are the same, whatever the order in which messages were sent.
-fn is_same(a: Option<&Transition>, b: Option<&Transition>) -> bool {
+/// Returns whether two effects are the same, apart from an order of sends that the links forget.
+fn is_same(links: Links, a: Option<&Transition>, b: Option<&Transition>) -> bool {
     match (a, b) {
         (
             Some(Transition::Change { local: a, sent: sent_a }),
             Some(Transition::Change { local: b, sent: sent_b }),
         ) => {
-            let sorted = |sent: &[(u16, u32)]| {
-                let mut sent = sent.to_vec();
-                sent.sort_unstable();
-                sent
+            let in_flight = |sent: &[Message]| {
+                let mut outbox = Outbox::default();
+                outbox.send(links, sent.iter().copied());
+                outbox
             };
-            a == b && sorted(sent_a) == sorted(sent_b)
+            a == b && (sent_a == sent_b || in_flight(sent_a) == in_flight(sent_b))
         }
         (Some(Transition::Fault), Some(Transition::Fault)) | (None, None) => true,
         _ => false,
@@ -300,8 +325,8 @@ fn differences(
     for (i, local) in start.locals.iter().enumerate() {
         let places: Vec<&Local> = permutations.iter().map(|places| start.local(places[i])).collect();
         let images = renamings.locals(local, &places).map_err(text)?;
-        let mut sent = vec![Sent::new(); permutations.len()];
-        for (to, message) in start.sent[i].iter() {
+        let mut sent = vec![Outbox::default(); permutations.len()];
+        for (to, message) in start.in_flight(i) {
             for ((sent, message), places) in
                 sent.iter_mut().zip(renamings.payloads(message).map_err(text)?).zip(permutations)
             {
@@ -309,13 +334,14 @@ fn differences(
                     .iter()
                     .position(|address| address == to)
                     .map_or(*to, |to| addresses[places[to]]);
-                sent.insert((renamed, message));
+                sent.send(start.links(), [(renamed, message)]);
             }
         }
         for (p, ((image, place), sent)) in images.iter().zip(places).zip(sent).enumerate() {
             let other = permutations[p][i];
             let encode = |local: &Local| local.encode().map_err(|error| error.to_string());
-            if found[p].is_some() || (encode(image)? == encode(place)? && sent == start.sent[other]) {
+            let has_same_messages = sent.as_slice().iter().eq(start.in_flight(other));
+            if found[p].is_some() || (encode(image)? == encode(place)? && has_same_messages) {
                 continue;
             }
             let change = image.node.value().changes(&place.node.value()).into_iter().next();
@@ -345,7 +371,7 @@ impl Space {
         ids: &[Vec<ComponentId>],
         settings: &Settings,
     ) -> Result<(), String> {
-        if let Some(reason) = self.coupling {
+        if let Some(reason) = starts[0].coupling_of_nodes() {
             return Err(reason.to_owned());
         }
         if !settings.step_invariants.is_empty() {
@@ -405,13 +431,19 @@ impl Space {
             messages: Images::default(),
             components: Images::default(),
             hashes: Vec::new(),
+            outboxes: Images::default(),
+            outbox_hashes: Vec::new(),
             difference: None,
         };
         for ids in ids {
             for (i, component) in ids.iter().take(self.len()).enumerate() {
                 self.include_local(&mut symmetry, (i, self.local_of(i, *component)))?;
-                for (to, bit) in self.sent_by(i, *component) {
-                    self.include_message(&mut symmetry, i, (to, bit))?;
+                let sent = match self.links.consume() {
+                    true => self.in_flight(ids, i).to_vec(),
+                    false => self.sent_by(i, *component),
+                };
+                for message in sent {
+                    self.include_message(&mut symmetry, i, message)?;
                 }
             }
         }
@@ -419,6 +451,9 @@ impl Space {
         for ids in ids {
             for (i, component) in ids.iter().take(self.len()).enumerate() {
                 self.include_component(&mut symmetry, (i, *component))?;
+            }
+            for i in 0..self.outboxes.len() {
+                self.include_outbox(&mut symmetry, (i, ids[self.outbox_word(i)]))?;
             }
         }
         self.symmetry = Some(Box::new(symmetry));
@@ -531,6 +566,26 @@ impl Space {
         added.then_some(()).ok_or_else(|| not_renamed(self.addresses[i], "the messages"))
     }
 
+    /// Adds the images of an outbox whose messages have images. Each link keeps its order.
+    fn include_outbox(&mut self, symmetry: &mut Symmetry, thing: Thing) -> Result<(), String> {
+        if symmetry.outboxes.has(thing) {
+            return Ok(());
+        }
+
+        let (i, id) = thing;
+        let mut images = vec![thing];
+        for permutation in 1..symmetry.group.len() {
+            let place = symmetry.group.places[permutation][i];
+            let messages = symmetry.sent(self, i, self.outboxes[i].content(id).as_slice(), permutation);
+            images.push((place, self.outbox_with(place, &messages)));
+        }
+
+        let added = symmetry.outboxes.add(&symmetry.group, &images);
+        let hashes = images.iter().map(|(place, id)| self.outboxes[*place].hashes[*id as usize]);
+        symmetry.outbox_hashes.extend(hashes);
+        added.then_some(()).ok_or_else(|| not_renamed(self.addresses[i], "the messages"))
+    }
+
     /// Does something with the symmetry, if there is one and no difference was found. An error is the first difference.
     fn with_symmetry(&mut self, work: impl FnOnce(&mut Self, &mut Symmetry) -> Result<(), String>) {
         if let Some(mut symmetry) = self.symmetry.take() {
@@ -622,7 +677,7 @@ impl Space {
                     let (node, local, event) = image(space, step, permutation);
                     let expected = symmetry.transition(space, step.0 as usize, step.3.as_ref(), permutation);
                     let found = space.nodes[node as usize].transitions.get(&(local, event));
-                    if !is_same(expected.as_ref(), found) {
+                    if !is_same(space.links, expected.as_ref(), found) {
                         let nodes = (step.0 as usize, node as usize);
                         return Err(space.describe_difference(nodes, event, expected.as_ref(), found));
                     }
@@ -662,6 +717,11 @@ impl Space {
         self.with_symmetry(|space, symmetry| space.include_component(symmetry, (i, component)));
     }
 
+    /// Adds the images of an outbox that a step leads to.
+    pub(super) fn include_reached_outbox(&mut self, i: usize, outbox: OutboxId) {
+        self.with_symmetry(|space, symmetry| space.include_outbox(symmetry, (i, outbox)));
+    }
+
     /// Returns the state that stands for a state and all its images. `hashes` is memory to reuse.
     #[inline]
     pub(crate) fn representative(
@@ -673,12 +733,15 @@ impl Space {
         let count = symmetry.group.len();
         hashes.clear();
         hashes.resize(count, 0);
+        if self.links.consume() && !symmetry.group.fixed.is_empty() {
+            return self.representative_by_fixed(symmetry, ids, hashes);
+        }
         for (i, id) in ids.iter().take(self.len()).enumerate() {
-            let (start, places) = symmetry.components.orbit(&symmetry.group, (i, *id));
-            let of_component = &symmetry.hashes[start..start + count];
-            for (hash, place) in hashes.iter_mut().zip(places) {
-                *hash = hash.wrapping_add(of_component[usize::from(*place)]);
-            }
+            symmetry.components.add_hashes(&symmetry.group, (i, *id), &symmetry.hashes, hashes);
+        }
+        for i in 0..self.outboxes.len() {
+            let outbox = (i, ids[self.outbox_word(i)]);
+            symmetry.outboxes.add_hashes(&symmetry.group, outbox, &symmetry.outbox_hashes, hashes);
         }
         // Which hash is least cannot be predicted, so this must not branch.
         let (mut hash, mut permutation, mut same) = (hashes[0], 0, 0);
@@ -690,10 +753,50 @@ impl Space {
             same += u64::from(*other == hash);
         }
         Representative {
-            hash: hash.wrapping_add(self.rest_hash(ids)),
+            hash: hash.wrapping_add(self.rest_hash(ids)).wrapping_sub(self.outboxes_hash(ids)),
             permutation,
             orbit: count as u64 / same,
         }
+    }
+
+    /// Does the same in two steps, with the zeroed `hashes`. A node that serves the others, such as a coordinator, usually tells most
+    /// of them apart. So only the images in which the fixed nodes have the least hash are compared as a whole.
+    ///
+    /// That chooses another state than a comparison of all images. Checkpoints on duplicating links rely on the latter.
+    fn representative_by_fixed(
+        &self,
+        symmetry: &Symmetry,
+        ids: &[ComponentId],
+        hashes: &mut [u64],
+    ) -> Representative {
+        let Symmetry { group, components, outboxes, .. } = symmetry;
+        for &i in &group.fixed {
+            components.add_hashes(group, (i, ids[i]), &symmetry.hashes, hashes);
+            outboxes.add_hashes(group, (i, ids[self.outbox_word(i)]), &symmetry.outbox_hashes, hashes);
+        }
+        let least = hashes.iter().copied().fold(u64::MAX, u64::min);
+
+        let mut best = (u64::MAX, 0);
+        let mut same = 0;
+        for permutation in (0..hashes.len()).filter(|permutation| hashes[*permutation] == least) {
+            let mut hash = 0_u64;
+            for i in 0..self.len() {
+                let of_component = components.hash(group, (i, ids[i]), &symmetry.hashes, permutation);
+                let outbox = (i, ids[self.outbox_word(i)]);
+                let of_outbox = outboxes.hash(group, outbox, &symmetry.outbox_hashes, permutation);
+                hash = hash.wrapping_add(of_component).wrapping_add(of_outbox);
+            }
+
+            if same == 0 || hash < best.0 {
+                best = (hash, permutation);
+                same = 0;
+            }
+            same += u64::from(hash == best.0);
+        }
+
+        let (hash, permutation) = best;
+        let rest = self.rest_hash(ids).wrapping_sub(self.outboxes_hash(ids));
+        Representative { hash: hash.wrapping_add(rest), permutation, orbit: hashes.len() as u64 / same }
     }
 
     /// Appends the image of a state to `out`.
@@ -709,6 +812,11 @@ impl Space {
         for (i, id) in ids.iter().take(self.len()).enumerate() {
             let place = symmetry.group.places[permutation][i];
             out[start + place] = symmetry.components.image(&symmetry.group, (i, *id), permutation);
+        }
+        for i in 0..self.outboxes.len() {
+            let word = self.outbox_word(symmetry.group.places[permutation][i]);
+            let outbox = (i, ids[self.outbox_word(i)]);
+            out[start + word] = symmetry.outboxes.image(&symmetry.group, outbox, permutation);
         }
     }
 

@@ -38,14 +38,17 @@ pub(crate) const NO_PREDECESSOR: StateIndex = u32::MAX;
 /// The number of states at which a shard is full: a round may still add some before that is noticed.
 pub(crate) const SHARD_MAX: u32 = (1 << INDEX_BITS) - (1 << 23);
 
+#[inline]
 pub(crate) fn shard_of_hash(hash: u64) -> usize {
     usize::try_from(hash >> 58).expect("six bits")
 }
 
+#[inline]
 pub(crate) fn state_index(shard: usize, record: u32) -> StateIndex {
     u32::try_from(shard).expect("64 shards") << INDEX_BITS | record
 }
 
+#[inline]
 pub(crate) fn shard_of(state: StateIndex) -> usize {
     (state >> INDEX_BITS) as usize
 }
@@ -67,6 +70,7 @@ pub(crate) mod candidate {
     pub(crate) const COMPONENT_BEFORE: usize = 4;
 }
 
+#[inline]
 fn hash_of(candidate: &[u32]) -> u64 {
     u64::from(candidate[candidate::HASH_HIGH]) << 32 | u64::from(candidate[candidate::HASH_LOW])
 }
@@ -124,6 +128,7 @@ impl LevelPart {
 
 /// Scrambles a state's hash for the digest of its level: without it, exchanging components between two states would not
 /// show.
+#[inline]
 pub(crate) fn mix(hash: u64) -> u64 {
     let mut mixed = hash;
     mixed = (mixed ^ (mixed >> 33)).wrapping_mul(0xff51_afd7_ed55_8ccd);

@@ -131,7 +131,7 @@ impl Records {
             self.pieces.push(if record == 0 { Vec::new() } else { Vec::with_capacity(full) });
         }
         let piece = self.pieces.last_mut().expect("a piece was just made");
-        piece.extend(words.iter().copied());
+        piece.extend_from_slice(words);
         piece.push(predecessor);
         self.len += 1;
         record

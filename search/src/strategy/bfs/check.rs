@@ -110,7 +110,11 @@ impl Bfs<'_> {
         outputs: &[Output],
         findings: &mut LevelFindings,
     ) -> Fallible<Option<Ending>> {
-        let Some(ends) = &self.engine.settings.stuck else { return Ok(None) };
+        // Only the graph of the liveness check can tell whether a capacity has caused a deadlock.
+        let Some(ends) = self.engine.settings.stuck.as_ref().filter(|_| self.engine.space.capacity.is_none())
+        else {
+            return Ok(None);
+        };
         let space = &self.engine.space;
         let partial_ends = &self.engine.settings.partial_ends;
         let may_end = |ids: &[ComponentId]| deadlock::may_end(ends, &View::new(&space.state_ref(ids)));

@@ -11,6 +11,7 @@ mod check;
 mod expand;
 pub(crate) mod explored;
 mod findings;
+pub(crate) mod persistent;
 mod recheck;
 mod resume;
 mod storage;
@@ -23,6 +24,7 @@ use supervisor::Progress;
 
 use self::expand::{Expander, Output};
 use self::findings::{LevelFindings, keep_least};
+use self::persistent::Outlook;
 use self::storage::Storage;
 use crate::model::order;
 use crate::model::state::State;
@@ -33,6 +35,7 @@ use crate::storage::visited::{LevelPart, SHARDS, Shard, StateIndex, mix};
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
 use crate::strategy::properties::{Changed, Finding, Role};
+use crate::strategy::work::{NODES_PER_STEP, PERSISTENT_STEP, PLAIN_STEP, QUEUE_STEP, Work};
 
 /// The states that are expanded by one thread at a time.
 const BLOCK: u32 = 512;
@@ -57,6 +60,8 @@ pub(crate) struct Bfs<'s> {
     pruned: u64,
     /// Whether it has resumed a checkpoint that has pruned states, and is too old to have their hash.
     pub(crate) has_trusted_prunes: bool,
+    /// The basis for [persistent sets](persistent), if it expands only those.
+    pub(crate) outlook: Option<Outlook>,
 }
 
 /// The place that a search has reached, between two rounds.
@@ -140,6 +145,23 @@ impl<'s> Bfs<'s> {
             states: 0,
             pruned: 0,
             has_trusted_prunes: false,
+            outlook: None,
+        }
+    }
+
+    /// Returns the work so far.
+    pub(crate) fn work(&self) -> Work {
+        self.engine.work(self.generated, self.step_work())
+    }
+
+    /// Returns the work of one step.
+    pub(crate) fn step_work(&self) -> Work {
+        let space = &self.engine.space;
+        let width = (space.len() / NODES_PER_STEP).max(1) as Work;
+        match self.outlook {
+            Some(_) => PERSISTENT_STEP * width,
+            None if space.has_only_queues() && space.symmetry.is_none() => QUEUE_STEP * width,
+            None => PLAIN_STEP,
         }
     }
 
@@ -432,7 +454,7 @@ impl<'s> Bfs<'s> {
     }
 
     fn expander(&self) -> Expander<'_> {
-        Expander { engine: &self.engine, storage: &self.storage }
+        Expander { engine: &self.engine, storage: &self.storage, outlook: self.outlook.as_ref() }
     }
 
     /// Returns the path to a state.

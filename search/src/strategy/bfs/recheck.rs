@@ -125,7 +125,11 @@ impl Bfs<'_> {
                 tally.other_handlers |=
                     is_crash_point(space, Miss { node: node as u32, component: ids[node], event });
             }
-            Some(next) if has_steps && !space.stutters(ids, node, event, successor) => {
+            Some(next)
+                if has_steps
+                    && !space.stutters(ids, node, event, successor)
+                    && !space.has_to_wait(ids, node, event) =>
+            {
                 match evaluator.check_step(&self.engine.properties, space, ids, (node, event), next) {
                     None => {}
                     Some(Ok(invariant)) if !is_early => _ = tally.violated_steps.insert(invariant),
@@ -140,7 +144,10 @@ impl Bfs<'_> {
                 true
             });
         }
-        let Some(ends) = settings.stuck.as_ref().filter(|_| space.is_idle(ids)) else { return };
+        let Some(ends) = settings.stuck.as_ref().filter(|_| space.capacity.is_none() && space.is_idle(ids))
+        else {
+            return;
+        };
         let may_end = |ids: &[ComponentId]| deadlock::may_end(ends, &View::new(&space.state_ref(ids)));
         let here = may_end(ids);
         settings.partial_ends.note(ends, &View::new(&space.state_ref(ids)));

@@ -1,5 +1,7 @@
 //! State storage: the shards of the visited set, in memory, spilled to disk, or owned by other processes.
 
+use std::ops::Range;
+
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::peers::Peers;
@@ -43,9 +45,21 @@ impl<'s> Storage<'s> {
     }
 
     /// Returns the components of a state that is in memory.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn components(&self, state: StateIndex) -> &[ComponentId] {
         self.shards[shard_of(state)].components(record_of(state))
+    }
+
+    /// Returns whether all states are in the memory of this process, and nowhere else.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.files.is_none() && self.peers.is_alone()
+    }
+
+    /// Returns the records of a shard that have a depth, once the search is exhausted.
+    pub(crate) fn records_at(&self, shard: usize, depth: u32) -> Range<u32> {
+        let firsts = &self.first_of_depth[shard];
+        let Ok(place) = firsts.binary_search_by_key(&depth, |(_, depth)| *depth) else { return 0..0 };
+        firsts[place].0..firsts.get(place + 1).map_or(self.shards[shard].len(), |(first, _)| *first)
     }
 
     /// Returns the number of states that this process owns.

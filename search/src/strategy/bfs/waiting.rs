@@ -6,7 +6,7 @@ use super::findings::LevelFindings;
 use crate::model::order;
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
-use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss, Successor};
+use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss};
 use crate::storage::visited::StateIndex;
 use crate::strategy::engine::{Ending, Found, Path};
 
@@ -69,23 +69,7 @@ impl Bfs<'_> {
         if let Some((predicate, panic, at)) = self.observe(outputs)? {
             return Ok(Some(Ending::Found(Found::PredicatePanic { predicate, panic, at })));
         }
-        let settle = |output: &mut Output| {
-            let waiting = std::mem::take(&mut output.waiting);
-            for waiting in waiting.into_iter().chain(std::mem::take(&mut output.observing)) {
-                let Miss { node, component, event } = waiting.miss;
-                let node = node as usize;
-                let space = &self.engine.space;
-                let components = &space.nodes[node].components;
-                let Some(successor) = components.successor(&space.layouts[node], component, event) else {
-                    continue;
-                };
-                let ids = self.storage.components(waiting.state);
-                let others = space.hash_of(ids).wrapping_sub(components.hash(component));
-                let successor = Successor { hash: components.hash(successor), id: successor };
-                self.expander().reach(ids, (waiting.state, others), (node, event), successor, output);
-            }
-        };
-        self.engine.pool.map(small, outputs, settle);
+        self.engine.pool.map(small, outputs, |output| self.expander().take_waiting(output));
         Ok(None)
     }
 

@@ -14,6 +14,7 @@ use supervisor::Progress;
 use supervisor::{Activity, FatalInput};
 
 use crate::config::Config;
+use crate::counterexample::replay::replay;
 use crate::counterexample::shorten_with;
 use crate::model::pool::Pool;
 use crate::model::state::State;
@@ -262,7 +263,7 @@ impl<'s> Engine<'s> {
         } else {
             self.memory.is_full(self.bytes(shards), false)
         };
-        if memory_is_spent || shards.iter().any(Shard::is_full) {
+        if memory_is_spent || self.space.has_too_many_losses() || shards.iter().any(Shard::is_full) {
             return Some(Verdict::BudgetSpent(Budget::Memory));
         }
         None
@@ -334,19 +335,26 @@ impl<'s> Engine<'s> {
         }
     }
 
-    /// Returns the state at the end of a path, without running any handler.
+    /// Returns the state at the end of a path. It runs no handler, unless full links lose messages.
     pub(crate) fn walk(&self, path: &Path, starts: &[State], events: &[Event]) -> State {
+        if self.space.loses_overflow() {
+            let trace = Trace { start: starts[path.0].clone(), events: events.to_vec(), found_len: 0 };
+            if let Some(last) = replay(&trace, &self.settings.delivery).ok().and_then(|mut all| all.pop()) {
+                return last;
+            }
+        }
         let ids = self.components_at(path);
         self.space.to_state(&ids, &starts[path.0], events)
     }
 
-    /// Returns the components at the end of a path.
+    /// Returns the components at the end of a path. That does not say what full links have lost, so then the outboxes stay as they were.
     fn components_at(&self, path: &Path) -> Vec<ComponentId> {
         let mut ids = self.starts[path.0].clone();
         for (node, event) in &path.1 {
             let components = &self.space.nodes[*node].components;
             if let Some(successor) = components.successor(&self.space.layouts[*node], ids[*node], *event) {
-                let known = self.space.advance(&mut ids, *node, *event, successor);
+                let advance = if self.space.loses_overflow() { Space::advance_tuple } else { Space::advance };
+                let known = advance(&self.space, &mut ids, *node, *event, successor);
                 assert!(known, "the steps to visited states were shown to the monitors");
             }
         }

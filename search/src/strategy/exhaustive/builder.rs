@@ -1,5 +1,6 @@
 //! The public way to run an exhaustive search without a query.
 
+use super::partial_order::PartialOrder;
 use super::weaker::{Ladder, Weakening, Weaker};
 use super::{Exhaustive, Searched};
 use crate::config::Config;
@@ -7,6 +8,7 @@ use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::peers::{Lost, Peers};
+use crate::strategy::work::Rival;
 
 /// A breadth-first search with options beyond its [`Settings`].
 ///
@@ -83,8 +85,19 @@ impl<'s> BreadthFirst<'s> {
             let options = Weaker { weakenings: &[weakening], ..Weaker::default() };
             let mut ladder = Ladder::new(starts, search.settings, options, false);
             ladder.descend();
-            ladder.finish(&mut |_| true);
+            finish(&mut ladder);
             ladder.proof.map(|proof| proof.searched)
+        })
+    }
+
+    /// Returns the result of the partial-order reduction alone, if it applies and has one. Tests use it for the same reason.
+    #[doc(hidden)]
+    pub fn with_persistent_sets(self, starts: &[State]) -> Option<Searched> {
+        self.configured(starts, |search| {
+            let mut partial_order = PartialOrder::new(starts, search.settings, true);
+            partial_order.start();
+            finish(&mut partial_order);
+            partial_order.take_result()
         })
     }
 
@@ -96,9 +109,16 @@ impl<'s> BreadthFirst<'s> {
             reduce,
             reduces_late: false,
             is_auto: false,
+            stops_early: false,
             weaker: Weaker::default(),
             plain_states: None,
             max_handler_calls,
         })
+    }
+}
+
+fn finish(rival: &mut dyn Rival) {
+    while rival.prospect().is_some() {
+        rival.advance();
     }
 }

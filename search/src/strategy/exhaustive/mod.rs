@@ -1,10 +1,14 @@
 //! Exhaustive search: runs [`bfs`](super::bfs) or [`reduce`], and starts over whenever a reduction turns out to be unsound.
 
 mod builder;
+mod coroutine;
+mod partial_order;
 mod pauses;
+mod plain;
 pub(crate) mod plan;
 mod rung;
 mod sightings;
+mod suspects;
 pub(crate) mod weaker;
 
 use std::collections::BTreeSet;
@@ -22,30 +26,45 @@ use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
 use crate::storage::peers::{Lost, Peers, Share};
-use crate::storage::space::pile::Pile;
+use crate::storage::space::pile::{ENDLESS_STATES, Pile, Piled};
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine, overtime};
+use crate::strategy::exhaustive::partial_order::PartialOrder;
 use crate::strategy::exhaustive::plan::{Mode, Plan};
-use crate::strategy::exhaustive::weaker::{Ladder, Weakening, Weaker};
+use crate::strategy::exhaustive::weaker::{Ladder, Waste, Weakening, Weaker};
 use crate::strategy::missed;
-use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, Stop};
-use crate::strategy::work::{PLAIN_STEP, Pause, Work};
+use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, STATES_PER_TUPLE, Stop};
+use crate::strategy::work::{LOSSY_STEP, Pause, Paused, Work};
+
+/// The reason why a reduced search on queues goes without symmetry.
+const NO_SYMMETRY: &str = "the dominance reduction has none on links that consume messages";
 
 /// A [`BreadthFirst`] search, as the engine runs it.
 #[derive(Clone, Copy)]
 pub(crate) struct Exhaustive<'c> {
     pub(crate) settings: &'c Config,
     pub(crate) reduce: bool,
-    /// Whether a requested reduction waits until it [pays](reduce::pays).
+    /// Whether a requested reduction waits until it [pays](STATES_PER_TUPLE).
     pub(crate) reduces_late: bool,
-    /// Whether it is the long search of `auto`, which gives up on endless queues.
+    /// Whether it is the long search of `auto`, which has rivals, and gives up on endless queues.
     pub(crate) is_auto: bool,
+    /// Whether `auto` follows, so that it may leave endless queues to a reduced search.
+    pub(crate) stops_early: bool,
     pub(crate) weaker: Weaker<'c>,
     /// A higher limit on states while it is not reduced.
     pub(crate) plain_states: Option<u64>,
     pub(crate) max_handler_calls: u64,
+}
+
+/// The reason why a plain search ends before its limits.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Interruption {
+    /// The reduction would pay.
+    Reduce,
+    /// Its queues grow without end, so it would spend this budget.
+    Spent(Budget),
 }
 
 /// The parts of a search that outlast a change of its plan.
@@ -54,6 +73,7 @@ struct Course<'c> {
     /// The failure of an earlier attempt.
     known: Option<Results>,
     ladder: Ladder<'c>,
+    partial_order: PartialOrder<'c>,
     /// Whether it should find out if it [covers lazy clients](Remarks::covers_lazy).
     examines_pauses: bool,
 }
@@ -86,14 +106,22 @@ pub(crate) struct Remarks {
     pub(crate) would_reduce: bool,
     /// The same on weaker links.
     pub(crate) would_weaken: bool,
+    /// The same for the partial-order reduction.
+    pub(crate) would_order: bool,
+    /// Whether it has expanded only persistent sets.
+    pub(crate) has_persistent_sets: bool,
     /// The links on which it was exhausted, if they are weaker than the system's.
     pub(crate) weakening: Option<Weakening>,
     /// The invariants that applied on those links, but not in the unfinished search on the real ones.
     pub(crate) unconfirmed: Vec<String>,
     /// Whether a search with lazy clients [would find nothing more](pauses).
     pub(crate) covers_lazy: bool,
-    /// The copies of a message that had piled up when it reached a limit, in words.
-    pub(crate) pile: Option<String>,
+    /// The message that had piled up when it reached a limit.
+    pub(crate) pile: Option<Piled>,
+    /// The most messages that one step sends on one link that consumes them.
+    pub(crate) longest_burst: usize,
+    /// For each of the first [sought](Config::sought) goals, the least depth of a visited state that satisfies it.
+    pub(crate) goal_depths: Vec<Option<u32>>,
     /// See [`Bfs::has_trusted_prunes`].
     pub(crate) has_trusted_prunes: bool,
     /// The work of its last attempt.
@@ -194,10 +222,12 @@ impl Exhaustive<'_> {
             plan,
             known: None,
             ladder: Ladder::new(starts, self.settings, self.weaker, examines_pauses),
+            partial_order: PartialOrder::new(starts, self.settings, self.is_auto),
             examines_pauses,
         };
         loop {
-            let symmetry = self.settings.symmetry && course.plan.difference.is_none();
+            let is_lossy = course.plan.mode == Mode::Reduced && starts[0].links().consume();
+            let symmetry = self.settings.symmetry && course.plan.difference.is_none() && !is_lossy;
             let plain_states = self.plain_states.filter(|_| course.plan.mode != Mode::Reduced);
             let max_states = plain_states.or(self.settings.max_states);
             let settings =
@@ -213,8 +243,8 @@ impl Exhaustive<'_> {
                 self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
             };
             if let Some(mut searched) = searched {
-                if let Some(proof) = course.weaker_proof(&searched.results.verdict, pause) {
-                    return Ok(proof);
+                if let Some(decided) = course.result_of_rival(&searched.results.verdict, pause) {
+                    return Ok(decided);
                 }
 
                 let Course { plan, known, .. } = course;
@@ -227,6 +257,8 @@ impl Exhaustive<'_> {
                 }
                 if let Some(difference) = plan.difference {
                     coverage.symmetry = format!("off: {difference}");
+                } else if is_lossy && self.settings.symmetry {
+                    coverage.symmetry = format!("off: {NO_SYMMETRY}");
                 }
                 searched.out_of_work = *verdict == Verdict::BudgetSpent(Budget::States)
                     && stats.handler_calls > self.max_handler_calls;
@@ -246,43 +278,38 @@ impl Exhaustive<'_> {
         course: &mut Course<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
-        let Course { plan, known, ladder, .. } = course;
-        bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
+        bfs.engine.until_reducible = course.plan.mode == Mode::UntilReducible;
         bfs.engine.space.subsume_zones();
         let position = bfs.resume(starts)?;
         let may_lose = bfs.engine.space.links.may_lose();
-        let may_reduce = self.reduce && plan.mode == Mode::Plain && may_lose;
+        let may_reduce = self.reduce && course.plan.mode == Mode::Plain && may_lose;
+
         let mut next_look = FIRST_LOOK;
-        let (mut work, mut pays) = (0, false);
+        let mut work = 0;
         let mut pile = Pile::default();
-        let mut is_endless = false;
+        let mut reason = None;
         let mut ending = bfs.run_from(position, starts, &mut |bfs| {
             if bfs.states >= next_look {
-                let is_redundant = (may_reduce || ladder.waits())
-                    && reduce::would_apply(&bfs.engine, starts)
-                    && reduce::pays(bfs);
-                pays = is_redundant && may_reduce;
-                if is_redundant && !may_reduce {
-                    ladder.descend();
-                }
-                is_endless = self.is_auto && pile.grows_endlessly(&bfs.engine.space);
                 next_look = bfs.states * 2;
+                reason = self.look(bfs, starts, may_reduce, &mut course.ladder, &mut pile);
             }
-            let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
-            ladder.keep_up(&bfs.engine, work - before, pause) && !pays && !is_endless
+            course.partial_order.observe(bfs);
+            let before = std::mem::replace(&mut work, bfs.work());
+            course.pause(&bfs.engine, work - before, pause) && reason.is_none()
         })?;
         if let Ending::Verdict(verdict @ Verdict::Canceled, _) = &mut ending
-            && is_endless
+            && let Some(Interruption::Spent(budget)) = reason
         {
-            *verdict = Verdict::BudgetSpent(Budget::Memory);
+            *verdict = Verdict::BudgetSpent(budget);
         }
 
+        let Course { plan, known, ladder, .. } = course;
         if matches!(ending, Ending::Verdict(..)) {
             ladder.observe(&bfs.engine);
         }
 
         // A finding of the last round stands.
-        let pays = pays && matches!(ending, Ending::Verdict(..));
+        let pays = reason == Some(Interruption::Reduce) && matches!(ending, Ending::Verdict(..));
         if plan.drops_symmetry(&bfs.engine.space) {
             remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
@@ -306,37 +333,58 @@ impl Exhaustive<'_> {
             Mode::Unreduced(reason) => Some(reason.clone()),
         };
         let reduction = reason.map(|reason| Reduction::Off { reason });
-        let would_apply = plan.mode == Mode::Plain
-            && matches!(results.verdict, Verdict::BudgetSpent(_))
-            && reduce::would_apply(&bfs.engine, starts);
-        let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
+        let is_cut = plan.mode == Mode::Plain && matches!(results.verdict, Verdict::BudgetSpent(_));
+        let would_apply = is_cut && reduce::would_apply(&bfs.engine, starts);
         // This tries clients' handlers on unreachable inputs, which a small search does not justify.
         let is_small = self.reduces_late && bfs.states < FIRST_LOOK;
-        let covers_lazy =
-            may_lose && !is_small && course.examines_pauses && covers_lazy(&results, &mut bfs.engine, starts);
-        let Engine { space, pruned, undecodable, .. } = bfs.engine;
-        let actions = ActionUse::of_tables(&starts[0], &space);
-        let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
-        let may_miss_deadlock = self.settings.stuck.is_some()
-            && (excludes
-                || space.has_unseen_drops()
-                || space.has_idle_writes
-                || starts[0].has_idle_write_in_init(self.settings)
-                || actions.iter().any(|it| it.action.is_optional()));
+        let covers_lazy = may_lose
+            && !is_small
+            && course.examines_pauses
+            && self.settings.capacity.is_none()
+            && covers_lazy(&results, &mut bfs.engine, starts);
+
+        let searched = plain::report(bfs, results, starts);
         let remarks = Remarks {
-            undecodable,
-            actions,
-            may_miss_deadlock,
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
-            weakening: None,
-            unconfirmed: Vec::new(),
+            would_order: is_cut && partial_order::applies(starts, self.settings),
             covers_lazy,
-            pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).text(&space)).flatten(),
-            has_trusted_prunes: bfs.has_trusted_prunes,
-            work,
+            ..searched.remarks
         };
-        Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
+        Ok(Some(Searched { reduction, shares, remarks, ..searched }))
+    }
+
+    /// Examines the states and the queues of a plain search, whenever it has doubled. Returns the reason to end it, if there is one.
+    fn look(
+        self,
+        bfs: &Bfs<'_>,
+        starts: &[State],
+        may_reduce: bool,
+        ladder: &mut Ladder<'_>,
+        pile: &mut Pile,
+    ) -> Option<Interruption> {
+        let space = &bfs.engine.space;
+        let fills_memory = (self.is_auto || self.stops_early) && pile.grows_endlessly(space);
+        let would_apply = (may_reduce || ladder.is_active() || self.stops_early)
+            && reduce::would_apply(&bfs.engine, starts);
+
+        if would_apply && (may_reduce || ladder.is_active()) {
+            let states_per_tuple = reduce::states_per_tuple(bfs);
+            ladder.waste =
+                Waste { states_per_tuple, is_endless: pile.is_endless(space), step: bfs.step_work() };
+            if states_per_tuple >= STATES_PER_TUPLE && may_reduce {
+                return Some(Interruption::Reduce);
+            }
+            if states_per_tuple >= STATES_PER_TUPLE && ladder.waits() {
+                ladder.descend();
+            }
+        }
+
+        let has_successor = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
+        if has_successor && bfs.states >= ENDLESS_STATES && pile.is_endless(space) {
+            return Some(Interruption::Spent(Budget::States));
+        }
+        (self.is_auto && fills_memory).then_some(Interruption::Spent(Budget::Memory))
     }
 
     /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
@@ -347,7 +395,6 @@ impl Exhaustive<'_> {
         course: &mut Course<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
-        let Course { plan, known, ladder, .. } = course;
         let stop = loop {
             let before = search.work();
             let begun = Instant::now();
@@ -357,14 +404,18 @@ impl Exhaustive<'_> {
                 }
                 break stop;
             }
-            if ladder.waits() && search.is_redundant() {
-                ladder.descend();
+
+            let states_per_tuple = search.states_per_tuple();
+            course.ladder.waste = Waste { states_per_tuple, is_endless: false, step: LOSSY_STEP };
+            if course.ladder.waits() && search.is_redundant() {
+                course.ladder.descend();
             }
-            if !ladder.keep_up(&search.engine, search.work() - before, pause) {
+            if !course.pause(&search.engine, search.work() - before, pause) {
                 break Verdict::Canceled.into();
             }
         };
 
+        let Course { plan, known, ladder, .. } = course;
         let ending = match stop {
             Stop::Failed(failure) => return Err(failure),
             stop if plan.drops_symmetry(&search.engine.space) => {
@@ -387,15 +438,24 @@ impl Exhaustive<'_> {
 }
 
 impl Course<'_> {
-    /// Returns the proof on weaker links, if the search on the real ones has ended undecided, and there is one.
-    fn weaker_proof(&mut self, real: &Verdict, pause: Pause<'_>) -> Option<Searched> {
-        match real {
-            _ if self.known.is_some() => return None,
-            Verdict::BudgetSpent(Budget::States | Budget::Memory) => self.ladder.finish(pause),
-            Verdict::BudgetSpent(_) | Verdict::Canceled => {}
-            _ => return None,
+    /// Lets others run after a round of this much work. Returns whether the search should continue.
+    fn pause(&mut self, engine: &Engine<'_>, work: Work, pause: Pause<'_>) -> bool {
+        pause(Paused { work, rivals: [&mut self.partial_order, &mut self.ladder], is_over: false })
+            && !self.partial_order.has_result()
+            && self.ladder.needs_real_search(engine, work)
+    }
+
+    /// Returns the result of a rival, if the search itself has ended undecided.
+    fn result_of_rival(&mut self, own: &Verdict, pause: Pause<'_>) -> Option<Searched> {
+        if self.known.is_some() || !matches!(own, Verdict::BudgetSpent(_) | Verdict::Canceled) {
+            return None;
         }
-        self.ladder.take_proof()
+
+        let is_decided = self.partial_order.has_result() || self.ladder.proof.is_some();
+        if !is_decided && matches!(own, Verdict::BudgetSpent(Budget::States | Budget::Memory)) {
+            pause(Paused { work: 0, rivals: [&mut self.partial_order, &mut self.ladder], is_over: true });
+        }
+        self.partial_order.take_result().or_else(|| self.ladder.take_proof())
     }
 }
 
@@ -428,7 +488,7 @@ fn finish(
     let remarks = Remarks {
         actions: ActionUse::of_tables(&starts[0], &search.engine.space),
         covers_lazy: examines_pauses && covers_lazy(&results, &mut search.engine, starts),
-        pile: is_too_large(&results).then(|| search.pile().text(&search.engine.space)).flatten(),
+        pile: is_too_large(&results).then(|| search.pile().describe(&search.engine.space)).flatten(),
         work: search.work(),
         undecodable: search.engine.undecodable,
         ..Remarks::default()
@@ -502,6 +562,7 @@ mod tests {
             reduce: false,
             reduces_late: false,
             is_auto: false,
+            stops_early: false,
             weaker: Weaker::default(),
             plain_states: None,
             max_handler_calls: u64::MAX,

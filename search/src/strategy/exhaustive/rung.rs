@@ -1,22 +1,15 @@
-//! One search on weaker links, on a thread that can be abandoned.
-//!
-//! Its properties see states that the real links rule out, and may loop forever on those. The thread runs only while its caller waits.
+//! One search on weaker links. It is a [coroutine](super::coroutine), since its properties see states that the real links rule out.
 
-use std::thread::JoinHandle;
 use std::time::Duration;
 
-use crossbeam::channel::{self, Receiver, RecvTimeoutError, Sender};
-use supervisor::Stopwatch;
-
 use super::Searched;
+use super::coroutine::Coroutine;
 use super::sightings::{self, Sighting, Sightings};
 use super::weaker::{Ladder, Weakening};
-use crate::model::audit;
-use crate::model::pool::STACK_BYTES;
 use crate::results::Verdict;
 use crate::settings::Settings;
 use crate::storage::failure::IN_MEMORY;
-use crate::strategy::engine::{Ending, Engine, memory};
+use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::reduce::{Reduced, Stop};
 use crate::strategy::work::Work;
 
@@ -82,28 +75,17 @@ impl Size {
 /// The handle of a search. Dropping it ends the search.
 pub(super) struct Rung {
     pub(super) size: Size,
-    turns: Sender<()>,
-    rounds: Receiver<(Round, Size)>,
-    /// `None` once it is abandoned.
-    thread: Option<JoinHandle<()>>,
+    search: Coroutine<(Round, Size)>,
 }
 
 impl Rung {
     /// Returns `None` if the system has no thread for it.
     pub(super) fn start(ladder: &Ladder<'_>, weakening: Weakening) -> Option<Self> {
-        let (turns, next_turn) = channel::unbounded();
-        let (report, rounds) = channel::unbounded();
         let starts = ladder.starts.to_vec();
-        let settings = ladder.settings.clone();
+        let settings = ladder.settings.with(Settings { symmetry: false, ..Settings::clone(ladder.settings) });
         let Ladder { begun, examines_pauses, .. } = *ladder;
-        let share_memory_limit = memory::invitation();
-        let inherit_audits = audit::inheritance();
 
-        let search = move || {
-            share_memory_limit();
-            inherit_audits();
-
-            let Ok(()) = next_turn.recv() else { return };
+        let search = Coroutine::start("weaker-links", move |report| {
             let Ok(mut engine) = Engine::new(&starts, &settings) else { return };
             engine.begun = begun;
             let mut search = Reduced::on_weaker_links(engine, weakening.kinds(&starts[0]));
@@ -112,7 +94,7 @@ impl Rung {
                 if let Err(stop) = search.advance(&starts) {
                     break stop;
                 }
-                if report.send((Round::Continues, Size::of(&search))).is_err() || next_turn.recv().is_err() {
+                if !report((Round::Continues, Size::of(&search))) {
                     return;
                 }
             };
@@ -130,46 +112,15 @@ impl Rung {
                 Stop::Crowded(_) => Round::Crowded,
                 _ => Round::Failed,
             };
-            // The caller may have given up.
-            let _ = report.send((last, size));
-        };
-
-        let builder = std::thread::Builder::new().name("weaker-links".to_owned()).stack_size(STACK_BYTES);
-        let thread = builder.spawn(search).ok()?;
-        Some(Self { size: Size::default(), turns, rounds, thread: Some(thread) })
+            report((last, size));
+        })?;
+        Some(Self { size: Size::default(), search })
     }
 
     /// Runs one round, and waits for it at most for `limit`.
     pub(super) fn advance(&mut self, limit: Duration) -> Round {
-        // If the thread has ended, the other channel says so.
-        let _ = self.turns.send(());
-        let answer = Stopwatch::wait(limit, |pause| match self.rounds.recv_timeout(pause) {
-            Err(RecvTimeoutError::Timeout) => None,
-            answer => Some(answer),
-        });
-
-        match answer {
-            Some(Ok((round, size))) => {
-                self.size = size;
-                round
-            }
-            Some(Err(_)) => match self.thread.take().map(JoinHandle::join) {
-                Some(Err(panic)) => std::panic::resume_unwind(panic),
-                _ => Round::Failed,
-            },
-            None => {
-                self.thread = None;
-                Round::Failed
-            }
-        }
-    }
-}
-
-impl Drop for Rung {
-    /// Waits until the memory of the search is free, since the next search is measured with it.
-    fn drop(&mut self) {
-        // Closes the channel.
-        self.turns = channel::unbounded().0;
-        let _has_reported = self.thread.take().map(JoinHandle::join);
+        let Some((round, size)) = self.search.resume(limit) else { return Round::Failed };
+        self.size = size;
+        round
     }
 }

@@ -8,17 +8,17 @@ use std::time::Instant;
 
 use framework::testing::Links;
 
-use super::Searched;
 use super::rung::{Proof, Round, Rung};
 use super::sightings::{self, Sighting, Sightings};
+use super::{NO_SYMMETRY, Searched};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::strategy::engine::{Engine, overtime};
 use crate::strategy::reduce::{self, LinkKinds};
-use crate::strategy::work::{Pause, Work};
+use crate::strategy::work::{Prospect, Rival, Work};
 
-/// The weaker searches get this many times the work of the real one, which has proved wasteful by then.
-const WORK_SHARE: Work = 3;
+/// The work that a step on weaker links is taken to cost, with its comparisons and the further tuples that those links reach.
+const WEAKER_STEP: Work = 40;
 
 /// The memory limit is this many times the memory of all weaker searches.
 const MEMORY_SHARE: u64 = 3;
@@ -92,10 +92,17 @@ pub(super) struct Ladder<'s> {
     /// The work of the real search since the proof, and the amount at which its sightings are read again.
     work_after_proof: Work,
     next_look: Work,
-    /// The work that the ladder may do so far, and that it has done.
-    earned: Work,
-    spent: Work,
-    is_canceled: bool,
+    pub(super) waste: Waste,
+}
+
+/// The signs that the search on the real links wastes its time on networks.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Waste {
+    pub(super) states_per_tuple: u64,
+    /// Whether it cannot end, because some queue grows forever.
+    pub(super) is_endless: bool,
+    /// The work of one of its steps.
+    pub(super) step: Work,
 }
 
 impl<'s> Ladder<'s> {
@@ -126,15 +133,18 @@ impl<'s> Ladder<'s> {
             real: Sightings::new(),
             work_after_proof: 0,
             next_look: 0,
-            earned: 0,
-            spent: 0,
-            is_canceled: false,
+            waste: Waste::default(),
         }
     }
 
     /// Returns whether it has something to try, and has not begun.
     pub(super) fn waits(&self) -> bool {
         self.running.is_empty() && !self.untried.is_empty()
+    }
+
+    /// Returns whether it has a search that runs or waits.
+    pub(super) fn is_active(&self) -> bool {
+        !self.running.is_empty() || !self.untried.is_empty()
     }
 
     /// Starts the search on the next weaker links.
@@ -146,14 +156,9 @@ impl<'s> Ladder<'s> {
         self.running.extend(Rung::start(self, weakening));
     }
 
-    /// Takes the place of a pause of the real search. Returns whether that should continue.
-    pub(super) fn keep_up(&mut self, real: &Engine<'_>, work: Work, pause: Pause<'_>) -> bool {
-        self.is_canceled |= !pause(work);
-        if !self.running.is_empty() {
-            self.earned += work * WORK_SHARE;
-        }
-        while self.spent < self.earned && self.advance(pause) {}
-        !self.is_canceled && (self.proof.is_none() || self.awaits_confirmation(real, work))
+    /// Returns whether the real search should continue after a round of this much work.
+    pub(super) fn needs_real_search(&mut self, real: &Engine<'_>, work: Work) -> bool {
+        self.proof.is_none() || self.awaits_confirmation(real, work)
     }
 
     /// Returns whether the real search should continue after a proof, for the sake of the coverage.
@@ -180,56 +185,11 @@ impl<'s> Ladder<'s> {
 
     /// Returns the report of the proof, with the coverage of the real links.
     pub(super) fn take_proof(&mut self) -> Option<Searched> {
-        self.proof.take().map(|proof| proof.restricted_to(&self.real, self.settings))
-    }
-
-    /// Continues alone, after the real search has reached a limit.
-    pub(super) fn finish(&mut self, pause: Pause<'_>) {
-        while self.advance(pause) {}
-    }
-
-    /// Runs one round of one search. Returns whether there was one to run.
-    fn advance(&mut self, pause: Pause<'_>) -> bool {
-        // The fewer states a search needs for a tuple, the more time it gets.
-        let weight = |rung: &Rung| rung.size.work * rung.size.states_per_tuple;
-        let next = (0..self.running.len()).min_by_key(|place| weight(&self.running[*place]));
-        let Some(place) = next.filter(|_| !self.is_canceled) else { return false };
-
-        // A round that does not hang is a small part of the time so far.
-        let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
-        let rung = &mut self.running[place];
-        let before = rung.size.work;
-        let begun = Instant::now();
-        let round = rung.advance(limit);
-        let work = rung.size.work - before;
-        self.spent += work;
-
-        match round {
-            Round::Continues if self.is_over_budget() => self.give_up_from(0),
-            Round::Continues if self.running.last().is_some_and(|rung| rung.size.is_redundant) => {
-                self.descend()
-            }
-            Round::Continues => {}
-            Round::Proved(proof) => {
-                self.proof = Some(proof);
-                self.give_up_from(0);
-                return true;
-            }
-            Round::Crowded => {
-                self.running.remove(place);
-                if place == self.running.len() {
-                    self.descend();
-                }
-            }
-            // Still weaker links would end in the same way.
-            Round::Failed => {
-                overtime::waive_hang(begun, self.settings.handler_time);
-                self.give_up_from(place);
-            }
+        let mut searched = self.proof.take()?.restricted_to(&self.real, self.settings);
+        if self.settings.symmetry {
+            searched.results.coverage.symmetry = format!("off: {NO_SYMMETRY}");
         }
-
-        self.is_canceled = !pause(work);
-        true
+        Some(searched)
     }
 
     fn is_over_budget(&self) -> bool {
@@ -243,5 +203,61 @@ impl<'s> Ladder<'s> {
     fn give_up_from(&mut self, place: usize) {
         self.running.truncate(place);
         self.untried.clear();
+    }
+}
+
+impl Rival for Ladder<'_> {
+    fn prospect(&self) -> Option<Prospect> {
+        let Waste { states_per_tuple, is_endless, step } = self.waste;
+        let least = self.running.iter().map(|rung| rung.size.states_per_tuple).min()?;
+        let gains = is_endless || states_per_tuple * step >= least.max(1) * WEAKER_STEP;
+        Some(if gains { Prospect::Gains } else { Prospect::Doubtful })
+    }
+
+    /// A tuple of the real links gains networks with the depth, so those that it has at its limit say little.
+    fn runs_alone(&self, _: Prospect) -> bool {
+        true
+    }
+
+    /// Runs one round of one search.
+    fn advance(&mut self) -> Work {
+        // The fewer states a search needs for a tuple, the more time it gets.
+        let weight = |rung: &Rung| rung.size.work * rung.size.states_per_tuple;
+        let next = (0..self.running.len()).min_by_key(|place| weight(&self.running[*place]));
+        let Some(place) = next else { return 0 };
+
+        // A round that does not hang is a small part of the time so far.
+        let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
+        let rung = &mut self.running[place];
+        let before = rung.size.work;
+        let begun = Instant::now();
+        let round = rung.advance(limit);
+        let work = rung.size.work - before;
+
+        match round {
+            Round::Continues if self.is_over_budget() => self.give_up_from(0),
+            Round::Continues if self.running.last().is_some_and(|rung| rung.size.is_redundant) => {
+                self.descend()
+            }
+            Round::Continues => {}
+            Round::Proved(proof) => {
+                self.proof = Some(proof);
+                self.give_up_from(0);
+                // Other searches must not catch up with it, and spend the time that is left.
+                return 0;
+            }
+            Round::Crowded => {
+                self.running.remove(place);
+                if place == self.running.len() {
+                    self.descend();
+                }
+            }
+            // Still weaker links would end in the same way.
+            Round::Failed => {
+                overtime::waive_hang(begun, self.settings.handler_time);
+                self.give_up_from(place);
+            }
+        }
+        work
     }
 }

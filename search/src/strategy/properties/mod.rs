@@ -326,6 +326,17 @@ impl Properties<'_> {
         }
     }
 
+    /// Writes to `key` the locals of the nodes that some predicate may read.
+    fn watched_locals(&self, key: &mut Vec<LocalId>, space: &Space, ids: &[ComponentId]) {
+        if !self.others.is_empty() || !self.settings.monitors.is_empty() {
+            return locals_of(key, space, ids);
+        }
+
+        let watched = (0..self.nodes).filter(|i| self.node_matters[*i] || !self.pairs_of[*i].is_empty());
+        key.clear();
+        key.extend(watched.map(|i| space.local_of(i, ids[i])));
+    }
+
     /// Returns whether a state violates an assumption.
     fn is_excluded(&self, space: &Space, ids: &[ComponentId]) -> bool {
         let state = space.state_ref(ids);
@@ -421,6 +432,16 @@ impl Evaluator {
         finding
     }
 
+    /// Returns the finding, if any, of a search that has only goals.
+    pub(crate) fn check_goals(
+        &mut self,
+        properties: &Properties<'_>,
+        space: &Space,
+        ids: &[ComponentId],
+    ) -> Option<Finding> {
+        self.check_others(properties, space, ids, Changed::Everything, Role::Reached)
+    }
+
     /// Returns whether a predicate has read messages, and so may tell states with the same locals apart.
     fn has_read_network(&self) -> bool {
         self.whole.iter().any(|memory| memory.read.is_some_and(ReadSet::network))
@@ -478,7 +499,7 @@ impl Evaluator {
         finding: Option<&Finding>,
     ) -> Option<String> {
         let is_cached = self.symmetric.is_useful();
-        locals_of(&mut self.key, space, ids);
+        properties.watched_locals(&mut self.key, space, ids);
         if is_cached && self.symmetric.answer(&self.key).is_some() {
             return None;
         }
@@ -492,7 +513,7 @@ impl Evaluator {
         self.image = image;
         let Some(other) = other else {
             if is_cached && !self.has_read_network() {
-                locals_of(&mut self.key, space, ids);
+                properties.watched_locals(&mut self.key, space, ids);
                 self.symmetric.remember(&self.key, ());
             }
             return None;

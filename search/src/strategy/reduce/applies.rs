@@ -6,9 +6,9 @@ use ahash::AHashSet;
 use framework::testing::{Predicate, guard};
 
 use super::effects;
+use crate::config::Config;
 use crate::model::state::State;
 use crate::model::zone::TIMED;
-use crate::settings::Settings;
 use crate::storage::visited::{SHARDS, mix};
 use crate::strategy::bfs::Bfs;
 use crate::strategy::engine::Engine;
@@ -17,20 +17,22 @@ use crate::strategy::engine::Engine;
 pub(crate) const FIRST_LOOK: u64 = 1_000;
 
 /// The number of states for each tuple from which the reduction pays. It must make up for slower steps, but grows with the depth.
-pub(super) const STATES_PER_TUPLE: u64 = 3;
+pub(crate) const STATES_PER_TUPLE: u64 = 3;
 
 /// Returns the reason why a search needs every state, if it does.
-pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
+pub(crate) fn obstacle(starts: &[State], settings: &Config) -> Option<&'static str> {
     let is_reliable = !starts.first()?.links().may_lose();
     obstacle_on_any_links(starts, settings).or(is_reliable.then_some("reliable links cannot lose a message"))
 }
 
 /// Returns such a reason that weaker links would not remove.
-pub(crate) fn obstacle_on_any_links(starts: &[State], settings: &Settings) -> Option<&'static str> {
+pub(crate) fn obstacle_on_any_links(starts: &[State], settings: &Config) -> Option<&'static str> {
     if settings.stuck.is_some() {
         Some("a dominated state may be deadlocked")
     } else if settings.max_depth.is_some() {
         Some("a depth limit counts every event")
+    } else if settings.capacity.is_some() {
+        Some("more messages may fill a link")
     } else {
         starts.first()?.zone.as_ref().map(|_| TIMED)
     }
@@ -55,19 +57,24 @@ pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {
         && !settings.prunes.iter().any(cuts_start)
 }
 
-/// Returns whether the states of a plain search in memory have so few tuples that a reduced search would be faster.
-pub(crate) fn pays(bfs: &Bfs<'_>) -> bool {
+/// Estimates the mean number of states of a tuple in a plain search in memory, rounded down.
+pub(crate) fn states_per_tuple(bfs: &Bfs<'_>) -> u64 {
     // A sample by hash keeps the set small.
     let (space, sample) = (&bfs.engine.space, 1 + (bfs.states >> 14));
+    let has_only_queues = space.has_only_queues();
     let mut tuples = AHashSet::new();
     for shard in 0..SHARDS {
         bfs.for_each_state_of(shard, |state| {
             let locals = state.ids.iter().take(space.len()).enumerate();
-            let rest = space.rest_hash(state.ids).wrapping_sub(space.outboxes_hash(state.ids));
+            let rest = if has_only_queues {
+                0
+            } else {
+                space.rest_hash(state.ids).wrapping_sub(space.outboxes_hash(state.ids))
+            };
             let hash = locals
                 .fold(rest, |hash, (node, id)| mix(hash ^ u64::from(space.local_of(node, *id)) ^ 1 << 32));
             tuples.extend(hash.is_multiple_of(sample).then_some(hash));
         });
     }
-    bfs.states >= STATES_PER_TUPLE * sample * tuples.len() as u64
+    bfs.states / (sample * tuples.len() as u64).max(1)
 }

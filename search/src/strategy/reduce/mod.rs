@@ -36,7 +36,9 @@ use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
-pub(crate) use self::applies::{FIRST_LOOK, may_weaken, obstacle, obstacle_on_any_links, pays, would_apply};
+pub(crate) use self::applies::{
+    FIRST_LOOK, STATES_PER_TUPLE, may_weaken, obstacle, obstacle_on_any_links, states_per_tuple, would_apply,
+};
 use self::effects::{Effects, Input};
 use self::histories::Histories;
 pub(crate) use self::lossy::LinkKinds;

@@ -201,6 +201,12 @@ options! { |job|
         traits: [NotForDoctor],
         effect: job.query.losses = Some(messages),
     }
+    /// Let each link that consumes messages hold at most this many, so that a protocol which retries forever can be proved
+    "capacity" => Capacity(messages: u16 = value_parser!(u16).range(1..)) {
+        arg: valued(SEARCH, "N"),
+        traits: [NotForDoctor],
+        effect: job.query.capacity = Some(messages),
+    }
     /// Also check that in every fair run each goal holds forever from some point on
     "eventually-always" => EventuallyAlways {
         arg: flag(SEARCH),

@@ -135,6 +135,9 @@ impl<'a> Scope<'a> {
         for omission in &self.report.omissions {
             match omission {
                 Omission::Crashes(count @ 1..) => limits.push(crashes(*count)),
+                Omission::Capacity(count) => {
+                    limits.push(format!("{} on a link", counted((*count).into(), "message")))
+                }
                 Omission::Pruned(prune) => is_restricted |= self.bound_of(prune).is_none(),
                 Omission::SwitchedOff
                 | Omission::Spared(_)

@@ -60,6 +60,7 @@ fn apply(switch: &str, check: Check) -> Result<Check, Box<dyn Error>> {
         ["symmetry"] => check.symmetry(),
         ["verbose"] => check.verbose(),
         ["lose", messages] => check.lose(messages.parse()?),
+        ["capacity", messages] => check.capacity(messages.parse()?),
         _ => return Err(format!("unknown switch {switch}").into()),
     })
 }

@@ -1,0 +1,62 @@
+//! Finds the runs that a capacity keeps from continuing fairly.
+//!
+//! A step that would overfill a link stays possible, and so waits for its turn. A fair cycle within the capacity is then a fair run on
+//! unbounded links, and a real counterexample. But the absence of such a cycle means nothing if no run can be fair: the capacity may have
+//! brought the system to a halt. So a property is proved only if every state that still waits for its goal can reach it, or a fair
+//! component, within the capacity.
+
+use super::components::Components;
+use super::graph::{Graph, NONE, Status};
+use crate::model::state::State;
+
+impl Graph<'_> {
+    /// Returns the overfull state to which a step of a state would lead.
+    pub(super) fn overflow(&self, state: u32) -> Option<u32> {
+        self.certain(state).map(|edge| edge.to).find(|to| self.is(*to, Status::Overfull))
+    }
+
+    /// Returns an overfull state whose step sends more than even an empty link holds, so that it never has its turn.
+    pub(super) fn never_fitting(&self) -> Option<u32> {
+        let space = self.space();
+        space.capacity.filter(|capacity| space.longest_burst > capacity.messages.into())?;
+        let overfull = self.states().filter(|state| self.is(*state, Status::Overfull));
+        overfull.rev().max_by_key(|state| self.overfull_link(*state).2)
+    }
+
+    /// Returns an overfull state that is the only way out of some states `within`, among which no component is `fair`.
+    pub(super) fn blocked(&self, within: &[bool], fair: Option<&[u32]>) -> Option<u32> {
+        if !self.status.contains(&Status::Overfull) {
+            return None;
+        }
+
+        let is_open = |state: u32| within[state as usize] && self.is(state, Status::Expanded);
+        let open = Vec::from_iter(self.states().map(is_open));
+        let components = Components::new(&open, |state| self.fair(state), |edge| self.is_certain(edge));
+        let is_stuck = |members: &&[u32]| {
+            let mut edges = members.iter().flat_map(|state| self.certain(*state));
+            edges.all(|edge| components.are_together(members[0], edge.to) || self.is_outside(edge.to))
+                && fair.is_none_or(|fair| members.iter().all(|state| fair[*state as usize] == NONE))
+        };
+
+        let stuck = components.iter().filter(is_stuck).flatten();
+        stuck.filter_map(|state| self.overflow(*state)).min().or_else(|| self.never_fitting())
+    }
+
+    /// Describes the link that an overfull state has, and the way there.
+    pub(super) fn blockage(&mut self, starts: &[State], state: u32) -> String {
+        let (from, to, messages) = self.overfull_link(state);
+        let when = self.when(starts, state);
+        let addresses = &self.space().addresses;
+        format!(
+            "the link from {} to {} would hold {messages} messages {when}",
+            addresses[from], addresses[to]
+        )
+    }
+
+    /// Returns the sender, the receiver and the length of an overfull state's link.
+    fn overfull_link(&self, state: u32) -> (usize, usize, usize) {
+        let from = self.overfull_node(state).expect("the state is overfull");
+        let (to, messages) = self.space().fullest_link(self.ids(state), from).expect("it has messages");
+        (from, to, messages)
+    }
+}

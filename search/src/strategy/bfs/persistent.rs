@@ -1,0 +1,193 @@
+//! Persistent sets on reliable FIFO links: the nodes whose steps are enough to expand a state.
+//!
+//! A step of one node never disables an event of another, and the two commute. It can only enable one, by sending on an empty link. So
+//! a set of nodes is *persistent* if it contains everybody who may still send on an empty link into it: whatever the others do first
+//! could as well be done afterwards.
+//!
+//! Handlers are black boxes, so "may still send" is an [`Outlook`] that is read from the steps seen so far. A search counts only if the
+//! outlook at its end is [covered](Outlook::covers) by the one that it has used. `docs/engine.md` argues why that is enough.
+
+use crate::storage::space::{ComponentId, NODES_MAX, Space};
+
+/// A set of node numbers.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct NodeSet([u64; NODES_MAX.div_ceil(64)]);
+
+impl NodeSet {
+    #[inline]
+    pub(super) fn contains(&self, node: usize) -> bool {
+        self.0[node / 64] >> (node % 64) & 1 == 1
+    }
+
+    #[inline]
+    fn insert(&mut self, node: usize) {
+        self.0[node / 64] |= 1 << (node % 64);
+    }
+
+    #[inline]
+    fn remove(&mut self, node: usize) {
+        self.0[node / 64] &= !(1 << (node % 64));
+    }
+
+    #[inline]
+    fn union(self, other: Self) -> Self {
+        Self(std::array::from_fn(|word| self.0[word] | other.0[word]))
+    }
+
+    #[inline]
+    fn without(self, other: Self) -> Self {
+        Self(std::array::from_fn(|word| self.0[word] & !other.0[word]))
+    }
+
+    #[inline]
+    fn first(self) -> Option<usize> {
+        let word = self.0.iter().position(|word| *word != 0)?;
+        Some(word * 64 + self.0[word].trailing_zeros() as usize)
+    }
+}
+
+/// What a search assumes about the future of each node. The default is that nobody ever sends.
+#[derive(Default)]
+pub(crate) struct Outlook {
+    /// By node and component, the receivers of all later messages.
+    receivers: Vec<Vec<NodeSet>>,
+    /// By node, the receivers that are assumed for a component which was not known yet: those of all its components.
+    neighbors: Vec<NodeSet>,
+    /// By node and component, whether it violates an invariant of pairs together with some component of another node.
+    pub(crate) suspects: Vec<Vec<bool>>,
+}
+
+impl Outlook {
+    /// Returns the outlook that the known steps give, without suspects.
+    pub(crate) fn of(space: &Space) -> Self {
+        let receivers = Vec::from_iter((0..space.len()).map(|node| later_receivers(space, node)));
+        let all = |sets: &Vec<NodeSet>| sets.iter().copied().fold(NodeSet::default(), NodeSet::union);
+        Self { neighbors: receivers.iter().map(all).collect(), receivers, suspects: Vec::new() }
+    }
+
+    /// Returns whether it allows all sends of a later outlook, and has all its suspects.
+    pub(crate) fn covers(&self, later: &Self) -> bool {
+        let has_receivers = later.receivers.iter().enumerate().all(|(node, sets)| {
+            (0..).zip(sets).all(|(id, set)| set.without(self.receivers(node, id)).first().is_none())
+        });
+        let has_suspects = later.suspects.iter().enumerate().all(|(node, suspects)| {
+            (0..).zip(suspects).all(|(id, is_suspect)| !is_suspect || self.is_suspect(node, id))
+        });
+        has_receivers && has_suspects
+    }
+
+    #[inline]
+    fn receivers(&self, node: usize, component: ComponentId) -> NodeSet {
+        let Some(known) = self.receivers.get(node) else { return NodeSet::default() };
+        known.get(component as usize).copied().unwrap_or(self.neighbors[node])
+    }
+
+    #[inline]
+    fn is_suspect(&self, node: usize, component: ComponentId) -> bool {
+        self.suspects.get(node).and_then(|suspects| suspects.get(component as usize)) == Some(&true)
+    }
+}
+
+/// Returns for each component of a node the receivers of the messages that any series of known steps sends from there.
+fn later_receivers(space: &Space, node: usize) -> Vec<NodeSet> {
+    let components = &space.nodes[node].components;
+    let mut receivers = vec![NodeSet::default(); components.len()];
+    let mut predecessors = vec![Vec::new(); components.len()];
+    for id in 0..components.len() {
+        components.for_each_in_row(&space.layouts[node], id as ComponentId, |_, successor| {
+            predecessors[successor.id as usize].push(id);
+            for (to, _) in space.sends(node, successor.sent) {
+                if space.is_connected(node, usize::from(*to)) {
+                    receivers[id].insert(usize::from(*to));
+                }
+            }
+        });
+    }
+
+    let mut changed = Vec::from_iter(0..components.len());
+    while let Some(id) = changed.pop() {
+        for &earlier in &predecessors[id] {
+            let more = receivers[earlier].union(receivers[id]);
+            if more != receivers[earlier] {
+                receivers[earlier] = more;
+                changed.push(earlier);
+            }
+        }
+    }
+    receivers
+}
+
+/// Chooses persistent sets. Its memory is reused from one state to the next.
+#[derive(Default)]
+pub(super) struct Chooser {
+    /// For each node, those that may enable a new event there.
+    feeders: Vec<NodeSet>,
+    /// For each node, the number of its steps.
+    steps: Vec<usize>,
+}
+
+impl Chooser {
+    /// Returns the persistent set with the fewest steps, if one has some steps and not all. `movers` has the node of each step.
+    pub(super) fn choose(
+        &mut self,
+        space: &Space,
+        outlook: &Outlook,
+        ids: &[ComponentId],
+        movers: impl Iterator<Item = usize>,
+    ) -> Option<NodeSet> {
+        self.steps.clear();
+        self.steps.resize(space.len(), 0);
+        movers.for_each(|node| self.steps[node] += 1);
+        self.find_feeders(space, outlook, ids);
+
+        let mut best = None;
+        let mut fewest: usize = self.steps.iter().sum();
+        for seed in (0..space.len()).filter(|seed| self.steps[*seed] > 0) {
+            if let Some((set, steps)) = self.close(seed, fewest, |node| outlook.is_suspect(node, ids[node])) {
+                best = Some(set);
+                fewest = steps;
+            }
+        }
+        best
+    }
+
+    fn find_feeders(&mut self, space: &Space, outlook: &Outlook, ids: &[ComponentId]) {
+        self.feeders.clear();
+        self.feeders.resize(space.len(), NodeSet::default());
+        for sender in 0..space.len() {
+            // A message behind another one enables nothing until its receiver has moved.
+            let mut receivers = outlook.receivers(sender, ids[sender]);
+            space.awaiting(ids, sender).for_each(|receiver| receivers.remove(receiver));
+
+            while let Some(receiver) = receivers.first() {
+                receivers.remove(receiver);
+                self.feeders[receiver].insert(sender);
+            }
+        }
+    }
+
+    /// Returns the least persistent set with a node, and its number of steps, unless that reaches `limit`.
+    ///
+    /// No suspect may move in it: the other nodes must be able to reach the rest of a violating pair while the suspect stays.
+    fn close(
+        &self,
+        seed: usize,
+        limit: usize,
+        is_suspect: impl Fn(usize) -> bool,
+    ) -> Option<(NodeSet, usize)> {
+        let mut set = NodeSet::default();
+        let mut done = NodeSet::default();
+        let mut steps = 0;
+        set.insert(seed);
+
+        while let Some(node) = set.without(done).first() {
+            steps += self.steps[node];
+            if steps >= limit || self.steps[node] > 0 && is_suspect(node) {
+                return None;
+            }
+            done.insert(node);
+            set = set.union(self.feeders[node]);
+        }
+        Some((set, steps))
+    }
+}

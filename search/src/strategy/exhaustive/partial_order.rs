@@ -1,0 +1,289 @@
+//! Tries the search with [persistent sets](crate::strategy::bfs::persistent), beside the plain one.
+//!
+//! It runs in *passes*. The first assumes that nobody sends, and each later one assumes what the steps so far have shown. The handlers'
+//! results stay in the tables, so a pass only repeats lookups. Any finding is real, and the first pass that ends without a contradiction
+//! is a proof.
+
+use std::time::Instant;
+
+use framework::testing::{Action, Parts, Predicate};
+
+use super::Searched;
+use super::coroutine::{Coroutine, Yield};
+use super::suspects::Suspects;
+use crate::config::Config;
+use crate::model::state::State;
+use crate::results::Verdict;
+use crate::settings::Settings;
+use crate::storage::failure::IN_MEMORY;
+use crate::storage::space::pile::Pile;
+use crate::strategy::bfs::persistent::Outlook;
+use crate::strategy::bfs::{Bfs, Position};
+use crate::strategy::engine::{self, Ending, Engine, actions, overtime};
+use crate::strategy::reduce::FIRST_LOOK;
+use crate::strategy::work::{PAIR, Prospect, Rival, Work};
+
+/// The least factor by which a pass must have fewer states than the plain search, up to the same depth, to gain time.
+const GAIN_MIN: u64 = 4;
+
+/// The work of a turn, a few milliseconds.
+const TURN: Work = 30_000;
+
+/// The memory limit is this many times the memory of this search.
+const MEMORY_SHARE: u64 = 3;
+
+/// Returns whether the reduction preserves all that a search checks.
+pub(super) fn applies(starts: &[State], settings: &Config) -> bool {
+    let start = &starts[0];
+    let is_independent = !start.links().may_lose()
+        && start.coupling_of_nodes().is_none()
+        && settings.faults.is_off()
+        && settings.capacity.is_none();
+
+    let mut conjuncts = settings.invariants.iter().flat_map(Predicate::conjuncts);
+    let is_local = conjuncts.all(|it| !matches!(it.parts(), Parts::Whole))
+        && settings.step_invariants.is_empty()
+        && settings.monitors.is_empty()
+        && settings.goals.is_empty();
+
+    let is_unbounded = settings.prunes.is_empty() && settings.max_depth.is_none();
+
+    // The reduction keeps the states without a step, and these have deadlocks with steps.
+    let has_idle_steps = start.locals.iter().any(|local| local.node.may_choose())
+        || actions::all(start).any(Action::is_optional);
+    let keeps_deadlocks = settings.stuck.is_none() || !has_idle_steps;
+
+    // The invariants are tried on impossible pairs, where nothing would keep them from ending the process again.
+    let is_safe = !settings.supervision.thorough && settings.supervision.fatal.is_empty();
+
+    is_independent && is_local && is_unbounded && keeps_deadlocks && is_safe && settings.commutation
+}
+
+/// The progress of the search after a turn.
+#[derive(Default)]
+struct Report {
+    work: Work,
+    passes: u64,
+    /// The states of the current pass, by depth.
+    levels: Vec<u64>,
+    /// The work of trying the pairs that are left.
+    pending: Work,
+    result: Option<Box<Searched>>,
+}
+
+/// The search with persistent sets, as the plain one sees it.
+pub(super) struct PartialOrder<'s> {
+    starts: &'s [State],
+    settings: &'s Config,
+    begun: Instant,
+    may_start: bool,
+    search: Option<Coroutine<Report>>,
+    report: Report,
+    /// The states of the plain search, by depth, and its work.
+    plain_levels: Vec<u64>,
+    plain_work: Work,
+}
+
+impl<'s> PartialOrder<'s> {
+    pub(super) fn new(starts: &'s [State], settings: &'s Config, is_wanted: bool) -> Self {
+        Self {
+            starts,
+            settings,
+            begun: Instant::now(),
+            may_start: is_wanted && applies(starts, settings),
+            search: None,
+            report: Report::default(),
+            plain_levels: Vec::new(),
+            plain_work: 0,
+        }
+    }
+
+    /// Notes the progress of the plain search, and starts once that is not small.
+    pub(super) fn observe(&mut self, plain: &Bfs<'_>) {
+        if plain.states >= FIRST_LOOK && plain.engine.space.symmetry.is_none() {
+            self.start();
+        }
+        if self.search.is_some() {
+            self.plain_levels.clone_from(&plain.levels);
+            self.plain_work = plain.work();
+        }
+    }
+
+    pub(super) fn start(&mut self) {
+        if !std::mem::take(&mut self.may_start) {
+            return;
+        }
+
+        // The caller shortens a trace, since that may take longer than it waits for a turn.
+        let own =
+            Settings { symmetry: false, minimize: false, progress: None, ..Settings::clone(self.settings) };
+        let settings = self.settings.with(own);
+        let starts = self.starts.to_vec();
+        let begun = self.begun;
+        self.search = Coroutine::start("partial-order", move |report| {
+            let mut passes =
+                Passes { starts: &starts, report, done: 0, reported: 0, count: 0, levels: Vec::new() };
+            passes.run(&settings, begun);
+        });
+    }
+
+    pub(super) fn has_result(&self) -> bool {
+        self.report.result.is_some()
+    }
+
+    /// Returns its proof or its finding.
+    pub(super) fn take_result(&mut self) -> Option<Searched> {
+        let mut searched = *self.report.result.take()?;
+        let results = &mut searched.results;
+        if self.settings.symmetry {
+            "off: the partial-order reduction was faster".clone_into(&mut results.coverage.symmetry);
+        }
+
+        let (trace, verdict) =
+            engine::explained(results.trace.take(), results.verdict.clone(), self.settings);
+        results.trace = trace;
+        results.verdict = verdict;
+        Some(searched)
+    }
+
+    /// Returns whether the current pass has so few states that all passes together are cheaper than the plain search.
+    fn gains(&self) -> bool {
+        // The last level of either search is unfinished.
+        let depth = self.plain_levels.len().min(self.report.levels.len()).saturating_sub(1);
+        let plain: u64 = self.plain_levels[..depth].iter().sum();
+        let reduced: u64 = self.report.levels[..depth].iter().sum();
+        plain >= reduced * GAIN_MIN.max(self.report.passes) && self.report.pending <= self.plain_work
+    }
+}
+
+impl Rival for PartialOrder<'_> {
+    fn prospect(&self) -> Option<Prospect> {
+        self.search.as_ref().map(|_| if self.gains() { Prospect::Gains } else { Prospect::Doubtful })
+    }
+
+    fn advance(&mut self) -> Work {
+        // A turn that does not hang is a small part of the time so far.
+        let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
+        let begun = Instant::now();
+        let Some(report) = self.search.as_mut().and_then(|search| search.resume(limit)) else {
+            overtime::waive_hang(begun, self.settings.handler_time);
+            self.search = None;
+            return 0;
+        };
+
+        let work = report.work - self.report.work;
+        self.report = report;
+        if self.has_result() {
+            self.search = None;
+        }
+        work
+    }
+}
+
+/// The search on its own thread.
+struct Passes<'a> {
+    starts: &'a [State],
+    report: Yield<'a, Report>,
+    /// The work of earlier passes and of pairs, without that of handlers.
+    done: Work,
+    /// The work at the last report.
+    reported: Work,
+    count: u64,
+    /// The levels of the latest pass that has ended.
+    levels: Vec<u64>,
+}
+
+impl Passes<'_> {
+    /// Runs passes until one decides the search, or gives up.
+    fn run(&mut self, settings: &Config, begun: Instant) -> Option<()> {
+        let mut engine = Engine::new(self.starts, settings).ok()?;
+        engine.begun = begun;
+        engine.is_reduced = true;
+        let mut suspects = Suspects::new(&engine);
+        let mut outlook = Outlook::default();
+        let mut first_look = FIRST_LOOK;
+
+        loop {
+            self.count += 1;
+            let mut bfs = Bfs::new(engine);
+            bfs.outlook = Some(outlook);
+            let ending = self.pass(&mut bfs, first_look)?;
+            if let Some(ending @ Ending::Found(_)) = ending {
+                return self.conclude(bfs, ending);
+            }
+
+            self.try_pairs(&mut suspects, &bfs.engine)?;
+            outlook = Outlook::of(&bfs.engine.space);
+            outlook.suspects.clone_from(&suspects.found);
+            if let Some(ending) =
+                ending.filter(|_| bfs.outlook.as_ref().is_some_and(|used| used.covers(&outlook)))
+            {
+                return self.conclude(bfs, ending);
+            }
+
+            // A pass is cut short only if it is twice as large as the last, so that the cut ones cost little.
+            first_look = first_look.max(2 * bfs.states);
+            engine = bfs.engine;
+        }
+    }
+
+    /// Runs one pass. Returns its finding or its exhaustion, `Some(None)` if it was contradicted on the way, and `None` to give up.
+    fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64) -> Option<Option<Ending>> {
+        let starts = self.starts;
+        let mut is_contradicted = false;
+        let mut goes_on = |bfs: &Bfs<'_>| {
+            if bfs.states >= next_look {
+                next_look = bfs.states * 2;
+                let space = &bfs.engine.space;
+                is_contradicted = bfs.outlook.as_ref().is_some_and(|used| !used.covers(&Outlook::of(space)));
+                if is_contradicted || Pile::of_outboxes(space).is_endless(space) {
+                    return false;
+                }
+            }
+            let fits = bfs.engine.bytes(&bfs.storage.shards) <= bfs.engine.max_memory() / MEMORY_SHARE;
+            fits && self.pause(bfs.work(), &bfs.levels, 0)
+        };
+        let ending = bfs.run_from(Position::new(starts), starts, &mut goes_on).expect(IN_MEMORY);
+
+        self.done += bfs.work() - bfs.engine.work(0, 0);
+        self.levels.clone_from(&bfs.levels);
+        match ending {
+            Ending::Found(_) | Ending::Verdict(Verdict::Exhausted, _) => Some(Some(ending)),
+            Ending::Verdict(..) => is_contradicted.then_some(None),
+        }
+    }
+
+    fn try_pairs(&mut self, suspects: &mut Suspects, engine: &Engine<'_>) -> Option<()> {
+        let levels = std::mem::take(&mut self.levels);
+        let mut pending = suspects.untried(&engine.space);
+        while let Some(pairs) = suspects.try_next(&engine.space) {
+            self.done += pairs * PAIR;
+            pending = pending.saturating_sub(pairs);
+            let may_continue = engine.budget_spent(&[], false).is_none();
+            (may_continue && self.pause(engine.work(0, 0), &levels, pending * PAIR)).then_some(())?;
+        }
+        self.levels = levels;
+        Some(())
+    }
+
+    /// Reports if a turn is over. `work` is that of the current pass and all handlers. Returns whether to continue.
+    fn pause(&mut self, work: Work, levels: &[u64], pending: Work) -> bool {
+        let work = self.done + work;
+        if work < self.reported + TURN {
+            return true;
+        }
+        self.reported = work;
+        (self.report)(Report { work, passes: self.count, levels: levels.to_vec(), pending, result: None })
+    }
+
+    fn conclude(&self, mut bfs: Bfs<'_>, ending: Ending) -> Option<()> {
+        let mut results = bfs.finish(ending, self.starts);
+        "on, with persistent sets".clone_into(&mut results.coverage.commutation);
+        results.coverage.complete_depth = None;
+
+        let mut searched = super::plain::report(bfs, results, self.starts);
+        searched.remarks.has_persistent_sets = true;
+        let work = self.reported.max(self.done);
+        (self.report)(Report { work, result: Some(Box::new(searched)), ..Report::default() }).then_some(())
+    }
+}

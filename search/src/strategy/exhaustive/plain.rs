@@ -1,0 +1,118 @@
+//! Reads from the tables of a finished breadth-first search what a query needs beyond its results.
+
+use framework::testing::Predicate;
+
+use super::{Remarks, Searched, is_too_large};
+use crate::config::Config;
+use crate::counterexample::minimize::Target;
+use crate::model::state::State;
+use crate::results::{Results, Verdict};
+use crate::settings::Settings;
+use crate::storage::space::pile::Pile;
+use crate::storage::visited::SHARDS;
+use crate::strategy::bfs::Bfs;
+use crate::strategy::engine::Engine;
+use crate::strategy::engine::actions::ActionUse;
+use crate::strategy::properties::{Finding, Properties};
+
+/// Returns the report of a search, with the remarks that do not depend on how it was planned.
+pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Searched {
+    refuse_if_lost(&bfs.engine, &mut results);
+    let goal_depths =
+        if results.verdict == Verdict::Exhausted { goal_depths(&bfs, starts) } else { Vec::new() };
+    let work = bfs.work();
+
+    let Engine { settings, space, pruned, undecodable, .. } = bfs.engine;
+    let actions = ActionUse::of_tables(&starts[0], &space);
+    let excludes = pruned[..settings.assumptions.len()].iter().any(|states| *states > 0);
+    let may_miss_deadlock = settings.stuck.is_some()
+        && (excludes
+            || space.capacity.is_some()
+            || space.has_unseen_drops()
+            || space.has_idle_writes
+            || starts[0].has_idle_write_in_init(settings)
+            || actions.iter().any(|it| it.action.is_optional()));
+
+    let remarks = Remarks {
+        undecodable,
+        actions,
+        may_miss_deadlock,
+        pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).describe(&space)).flatten(),
+        longest_burst: space.longest_burst,
+        has_trusted_prunes: bfs.has_trusted_prunes,
+        goal_depths,
+        work,
+        ..Remarks::default()
+    };
+    Searched { remarks, ..Searched::of(results) }
+}
+
+/// Replaces a failure that only a full link's loss has made visible. A trace keeps lost messages in the network, so it cannot show that.
+fn refuse_if_lost(engine: &Engine<'_>, results: &mut Results) {
+    let Some(trace) = results.trace.as_ref().filter(|_| engine.space.loses_overflow()) else { return };
+    let (Verdict::Violated { invariant: name, .. } | Verdict::PredicatePanicked { predicate: name, .. }) =
+        &results.verdict
+    else {
+        return;
+    };
+
+    if !Target::of(&results.verdict, engine.settings).is_reached_by(&trace.start, &trace.events) {
+        let reason = format!(
+            "`{name}` reads the network, and fails once a full link has lost a message; check it without `capacity`, or let it allow for lost messages"
+        );
+        results.verdict = Verdict::Refused { reason };
+        results.trace = None;
+    }
+}
+
+/// Returns for each [sought](Config::sought) goal the least depth of a visited state that satisfies it, which spares a second search.
+///
+/// It looks for none where that search would do more: keep its own files, or ask whether a goal needs a crash, skips a node, tells
+/// servers apart, or holds on new objects.
+fn goal_depths(bfs: &Bfs<'_>, starts: &[State]) -> Vec<Option<u32>> {
+    let Engine { settings, space, .. } = &bfs.engine;
+    let is_simple = bfs.storage.is_in_memory()
+        && space.faults.is_none()
+        && space.symmetry.is_none()
+        && settings.faults.skippable(starts).is_empty()
+        && !starts[0].has_views()
+        && !settings.supervision.thorough
+        && settings.supervision.fatal.is_empty();
+    settings.sought.iter().filter(|_| is_simple).map(|goal| goal_depth(bfs, goal)).collect()
+}
+
+/// Returns `None` if no state satisfies the goal, or if it panics on the way. Its own search then explains that.
+fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate) -> Option<u32> {
+    let Engine { settings, space, starts, pool, .. } = &bfs.engine;
+    let only_goal = Settings { supervision: settings.supervision, ..Settings::default() }.goal(goal.clone());
+    let config = Config::new(&only_goal, &[], &[]);
+    let properties = Properties::new(&config, space, &starts[0]);
+
+    for (depth, states) in (0..).zip(&bfs.levels).filter(|(_, states)| **states > 0) {
+        settings.supervision.still_works();
+        let findings = pool.map(*states < 1_000, 0..SHARDS, |shard| {
+            let records = bfs.storage.records_at(shard, depth);
+            if records.is_empty() {
+                return None;
+            }
+
+            properties.with_evaluator(|evaluator| {
+                let mut worst = None;
+                for record in records {
+                    let ids = bfs.storage.shards[shard].components(record);
+                    match evaluator.check_goals(&properties, space, ids) {
+                        Some(Finding::Panics(..)) => return Some(false),
+                        Some(_) => worst = Some(true),
+                        None => {}
+                    }
+                }
+                worst
+            })
+        });
+
+        if let Some(is_reached) = findings.into_iter().flatten().min() {
+            return is_reached.then_some(depth);
+        }
+    }
+    None
+}
