@@ -152,6 +152,7 @@ fn ask(
         losses: None,
         max_handler_calls,
         stops_early: false,
+        announce_drops: None,
     };
     liveness::check(starts, &Config::new(settings, starts, &[]), questions)
 }

@@ -43,8 +43,10 @@ pub(crate) struct Capacity {
 pub(crate) enum Overflow {
     /// It cannot happen until there is room.
     Waits,
-    /// It happens, and the link loses a message.
+    /// It happens, and the link loses any one message.
     Loses,
+    /// It happens, and the link drops the newest message that it holds twice, or else the newest.
+    Merges,
 }
 
 impl Config {

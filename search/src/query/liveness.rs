@@ -20,8 +20,9 @@ impl Run<'_> {
     /// Checks the liveness properties at the pace of a search for violations, and deadlock where that could not decide it.
     pub(super) fn check_liveness(&mut self, safety: &Safety) -> Result<(), QueryError> {
         let (query, is_lazy) = (self.query, safety.is_lazy);
-        // That no state satisfies a goal says more than a run that misses it.
-        let has_missed = self.report.ledger.own().any(|(.., entry)| entry.status == Status::Missed);
+        // That no state satisfies a goal says more than a run that misses it, unless the goal may lie beyond a capacity.
+        let has_missed = query.capacity.is_none()
+            && self.report.ledger.own().any(|(.., entry)| entry.status == Status::Missed);
         let stuck = query.settings.stuck.as_deref().filter(|_| safety.leaves_deadlock && !has_missed);
         let is_asked =
             |(_, property): &(usize, Liveness)| !has_missed || kind_of(property) == Kind::CanFinish;
@@ -37,6 +38,7 @@ impl Run<'_> {
             losses: query.losses,
             max_handler_calls: query.calls(),
             stops_early: query.is_unlimited() && !query.accept_bound,
+            announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),
         };
         let (mut answers, mut usages, mut ends) = (Answers::default(), Vec::new(), Usage::Unknown);
         let mut bounds = safety.bounds.clone();
@@ -62,7 +64,7 @@ impl Run<'_> {
             })?;
         self.report.ledger.warnings.merge(warnings);
 
-        let Answers { deadlock, properties: answered, mut notes, actions, expanded, pile } = answers;
+        let Answers { deadlock, properties: answered, mut notes, actions, expanded, pile, .. } = answers;
         let deadlock = deadlock.map(|answer| {
             let answered =
                 Answered { answer, is_untriggered: false, holds_at_start: false, skips_a_node: false };
@@ -138,7 +140,9 @@ impl Run<'_> {
                     let subject =
                         property.map_or("freedom from deadlock".to_owned(), |_| format!("`{name}`"));
                     Status::Undecided {
-                        reason: format!("{subject} depends on the capacity: {event}; raise `capacity`"),
+                        reason: format!(
+                            "{subject} depends on the capacity: {event}; raise `capacity`, or limit the sends if that link fills at any capacity"
+                        ),
                     }
                 }
                 Answer::Prevented(event) => prevented(property.map(|_| name.as_str()), event),

@@ -188,7 +188,10 @@ impl Query {
             return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
         }
         if let Some(capacity) = config.capacity {
-            let needed = starts.iter().map(State::longest_link).max().unwrap_or(0).max(1);
+            if capacity.messages == 0 {
+                return refuse("the capacity must be at least 1".to_owned());
+            }
+            let needed = starts.iter().map(State::longest_link).max().unwrap_or(0);
             if needed > capacity.messages.into() {
                 let messages = capacity.messages;
                 return refuse(format!(

@@ -7,6 +7,7 @@
 //! | [`enumerator`], [`clocks`], [`graph`] | interpret it without the engine |
 //! | [`safety`], [`liveness`] | judge its graph |
 //! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`], [`proofs`], [`weaker`], [`foreign`] | compare the engine with them |
+//! | [`networks`], [`queues`] | do the same for sparse networks on FIFO links |
 //! | [`laws`] | compares whole queries with each other |
 
 #![expect(
@@ -25,9 +26,11 @@ mod generator;
 mod graph;
 mod laws;
 mod liveness;
+mod networks;
 mod nodes;
 mod program;
 mod proofs;
+mod queues;
 mod runs;
 mod safety;
 mod searches;
@@ -166,6 +169,10 @@ fn every_search_agrees_with_the_enumerator() {
         tally.require(is_sample, &[&format!("safety: {finding}")]);
     }
     tally.require(is_sample, &["CanFinish: Passed", "CanFinish: Trapped", "CanFinish: Undecided"]);
+    tally.require(
+        is_sample,
+        &["a capacity fits", "within a capacity: Failed", "within a capacity: Undecided"],
+    );
     tally.require(is_sample, &["liveness: stuck", "liveness: livelock", "keep going: 2 failures"]);
     tally.require(is_sample, &["symmetry saves states", "reduction saves states", "way: Processes"]);
     tally.require(

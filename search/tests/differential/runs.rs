@@ -10,7 +10,7 @@ use search_tests::sample::Doing;
 
 use super::case::Case;
 use super::claims::{Claim, Observable};
-use super::enumerator::{Event, Input, Step};
+use super::enumerator::{Event, Input, Step, World, load};
 use super::generator::Feature;
 use super::graph::Graph;
 use super::liveness::{Judge, Property};
@@ -178,6 +178,10 @@ impl Comparison<'_> {
         assert_eq!(report.conclusion, expected, "{report}");
         tally.count(format!("liveness: {}", report.results.verdict.word()));
 
+        if !case.has(Feature::Duplicating) && case.is_countable() {
+            self.check_capacities(expected, tally);
+        }
+
         let is_deadlock = property == Property::NoDeadlock && losses.is_none();
         match dice.below(if is_deadlock { 8 } else { 24 }) {
             0 => {
@@ -213,6 +217,34 @@ impl Comparison<'_> {
                 );
             }
             _ => {}
+        }
+    }
+
+    /// Checks that a capacity causes no failure, and changes nothing if all messages fit.
+    fn check_capacities(&self, expected: Conclusion, tally: &mut Tally) {
+        let longest = |worlds: &[World]| {
+            let loads =
+                worlds.iter().flat_map(|world| world.network.iter().map(|it| load(&world.network, *it)));
+            loads.max().unwrap_or(0).max(1)
+        };
+        let Graph { worlds, starts, .. } = self.judge.graph;
+        let needed = longest(worlds).max(longest(&self.case.graph.worlds));
+
+        for capacity in longest(&worlds[..*starts])..=needed {
+            let mut query = self.query();
+            query.capacity = Some(capacity as u16);
+            let report = query.run(&self.case.starts[0]).unwrap();
+            let conclusion = report.conclusion;
+
+            if capacity == needed {
+                assert_eq!(conclusion, expected, "with a capacity of {capacity}: {report}");
+                tally.count("a capacity fits");
+            } else {
+                let is_real = matches!(conclusion, Conclusion::Passed | Conclusion::Undecided)
+                    || conclusion == expected;
+                assert!(is_real, "with a capacity of {capacity}: {report}");
+                tally.count(format!("within a capacity: {conclusion:?}"));
+            }
         }
     }
 

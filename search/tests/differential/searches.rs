@@ -407,7 +407,6 @@ impl<'a> Comparison<'a> {
         let is_on = !results.coverage.symmetry.starts_with("off");
         let obstacles: [Feature; 5] = [History, Assumption, Prune, Switches, TwoTypes];
         let are_alike = case.has(Symmetry)
-            && case.has(Duplicating)
             && !obstacles.iter().any(|feature| case.has(*feature))
             && case.setup.actions.iter().all(|action| action.budget.is_none())
             && case.starts[0].depth() == 0

@@ -87,6 +87,11 @@ fn large_systems_have_the_verdict_and_the_coverage_of_their_real_links() {
             if is_proved {
                 let plain = question.query(&case).run(&&comparison.starts[..]).unwrap();
                 assert_eq!(coverage(&report), coverage(&plain), "{question:?}");
+
+                // Weaker links get little time, unless the search on the real ones reaches its limit.
+                let cut = check_auto(&case, &question, 2_600, &mut tally);
+                let has_all = coverage(&plain).iter().all(|it| coverage(&cut).contains(it));
+                assert!(has_all || !cut.is_weakened(), "{cut}");
             }
         }
     });

@@ -3,7 +3,7 @@
 //! A step that would overfill a link stays possible, and so waits for its turn. A fair cycle within the capacity is then a fair run on
 //! unbounded links, and a real counterexample. But the absence of such a cycle means nothing if no run can be fair: the capacity may have
 //! brought the system to a halt. So a property is proved only if every state that still waits for its goal can reach it, or a fair
-//! component, within the capacity.
+//! component, within the capacity, and if no step waits for a link that never delivers again.
 
 use super::components::Components;
 use super::graph::{Graph, NONE, Status};
@@ -39,7 +39,20 @@ impl Graph<'_> {
         };
 
         let stuck = components.iter().filter(is_stuck).flatten();
-        stuck.filter_map(|state| self.overflow(*state)).min().or_else(|| self.never_fitting())
+        let halting = stuck.filter_map(|state| self.overflow(*state)).min();
+        let for_good =
+            || self.states().filter(|state| is_open(*state)).find_map(|state| self.dead_end(state));
+        halting.or_else(|| self.never_fitting()).or_else(for_good)
+    }
+
+    /// Returns an overfull state after a step of a state, if that link never delivers again. The step then waits forever.
+    fn dead_end(&self, state: u32) -> Option<u32> {
+        let successors = || self.certain(state).map(|edge| edge.to);
+        successors().filter(|next| self.is(*next, Status::Overfull)).find(|next| {
+            let (from, to, _) = self.overfull_link(*next);
+            let is_up = |state: u32| self.space().local(to, self.ids(state)[to]).up;
+            !self.space().is_connected(from, to) || !successors().chain([state]).any(is_up)
+        })
     }
 
     /// Describes the link that an overfull state has, and the way there.

@@ -74,6 +74,7 @@ pub(super) struct Graph<'s> {
     has_optional_actions: bool,
     /// The number of states at which it next asks whether its queues are endless, and then gives up.
     next_look: u64,
+    pub(super) has_stopped_early: bool,
     /// `Exhausted`, or the limit that was reached.
     pub(super) verdict: Verdict,
 }
@@ -85,6 +86,7 @@ impl<'s> Graph<'s> {
         Self {
             has_optional_actions: actions.any(Action::is_optional),
             next_look: if stops_early { ENDLESS_STATES } else { u64::MAX },
+            has_stopped_early: false,
             width: space.width() + 1,
             labels: vec![vec![Vec::new(); space.len() + 1]; space.len()],
             stepper,
@@ -228,6 +230,7 @@ impl<'s> Graph<'s> {
         let engine = &self.stepper.engine;
         let is_bounded = engine.properties.has_read_network.load(Ordering::Relaxed);
         let is_endless = !is_bounded && Pile::of_outboxes(&engine.space).is_endless(&engine.space);
+        self.has_stopped_early = is_endless;
         is_endless.then_some(Verdict::BudgetSpent(Budget::States))
     }
 

@@ -3,6 +3,7 @@
 //! The main search stores no steps, skips those that commute, and never loses a message, since for safety a loss is only a message that
 //! has not arrived yet. Liveness needs all of these, so this explores the system again.
 
+mod bounded;
 mod capacity;
 mod choices;
 mod components;
@@ -87,6 +88,8 @@ pub(crate) struct Questions<'a> {
     pub(crate) max_handler_calls: u64,
     /// Whether to give up on queues that grow without end, before the limit on states.
     pub(crate) stops_early: bool,
+    /// If reliable links may be tried with drops, the function to call before that.
+    pub(crate) announce_drops: Option<fn()>,
 }
 
 /// The answer to one question.
@@ -130,6 +133,7 @@ pub(crate) struct Answers {
     pub(crate) expanded: u64,
     /// The message that had piled up when a limit was reached.
     pub(crate) pile: Option<Piled>,
+    has_stopped_early: bool,
 }
 
 /// Answers some questions. The results have the first counterexample, or else say how far the exploration got. Invariants, monitors
@@ -139,35 +143,15 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     let waiting = config.capacity.map(|capacity| Capacity { overflow: Overflow::Waits, ..capacity });
     let (results, mut answers) =
         check_graph(starts, &Config { capacity: waiting, ..config.clone() }, questions);
-
-    if starts[0].links().may_lose() && results.verdict.is_without_finding() {
-        answer_with_drops(starts, config, questions, &mut answers);
+    if !results.verdict.is_without_finding() {
+        return (results, answers);
     }
+
+    if let Some(refuted) = bounded::refute(starts, config, questions, &answers) {
+        return refuted;
+    }
+    bounded::prove(starts, config, questions, &mut answers);
     (results, answers)
-}
-
-/// Asks again, on links that drop what does not fit, where waiting steps have left a question open.
-///
-/// Such links never stop a run, and have all runs within the capacity. So what holds on them is proved.
-fn answer_with_drops(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
-    let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
-    let holds =
-        |answer: &Answer| matches!(answer, Answer::Holds | Answer::Finish(FinishAnswer::Always { .. }));
-
-    let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));
-    let open = answers.properties.iter_mut().zip(questions.properties).filter(|(it, _)| is_full(&it.answer));
-    let (open, properties): (Vec<_>, Vec<_>) = open.map(|(it, property)| (it, property.clone())).unzip();
-    if stuck.is_none() && open.is_empty() {
-        return;
-    }
-
-    let (_, again) = check_graph(starts, config, Questions { stuck, properties: &properties, ..questions });
-    if let Some(answer) = again.deadlock.filter(holds) {
-        answers.deadlock = Some(answer);
-    }
-    for (open, again) in open.into_iter().zip(again.properties).filter(|(_, again)| holds(&again.answer)) {
-        *open = again;
-    }
 }
 
 /// Does the work of [`check`] on one graph.
@@ -222,6 +206,7 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
     let Checker { mut graph, mut answers, counterexample, .. } = checker;
     answers.actions = ActionUse::of_tables(&starts[0], graph.space());
     answers.expanded = graph.states().take_while(|state| !graph.is(*state, Status::Open)).count() as u64;
+    answers.has_stopped_early = graph.has_stopped_early;
     if matches!(graph.verdict, Verdict::BudgetSpent(_)) {
         answers.pile = Pile::of_outboxes(graph.space()).describe(graph.space());
     }
@@ -229,6 +214,10 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
     let engine = &mut graph.stepper.engine;
     (engine.stats.states, engine.stats.bytes) = (states, bytes);
     let mut results = match (ending, counterexample) {
+        // No trace may lead there on the real links.
+        (Err(_), _) if engine.space.merges_overflow() => {
+            engine.finish(Ending::Verdict(Verdict::Canceled, None), starts)
+        }
         (Err(fault), _) => engine.finish(fault, starts),
         (Ok(()), None) => engine.finish(Ending::Verdict(graph.verdict, None), starts),
         (Ok(()), Some((verdict, trace))) => {

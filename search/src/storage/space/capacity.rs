@@ -30,6 +30,16 @@ impl Space {
         self.capacity.is_some_and(|capacity| capacity.overflow == Overflow::Loses)
     }
 
+    /// Returns whether a full link could lose some of a node's sends, so that they matter even if its outbox stays the same.
+    #[inline]
+    pub(crate) fn may_lose(&self, node: usize, sent: OutboxId) -> bool {
+        self.loses_overflow() && !self.sends(node, sent).is_empty()
+    }
+
+    pub(crate) fn merges_overflow(&self) -> bool {
+        self.capacity.is_some_and(|capacity| capacity.overflow == Overflow::Merges)
+    }
+
     /// Returns whether a link from a node holds more than its capacity, so that the step to this state has to wait.
     pub(crate) fn is_overfull(&self, ids: &[ComponentId], node: usize) -> bool {
         self.capacity
@@ -109,6 +119,22 @@ impl Space {
             self.losses.others.insert((node, pair(before, sent)), others.into());
         }
         self.intern_reached_outbox(node, oldest)
+    }
+
+    /// Returns the outbox after some sends on links that [merge](Overflow::Merges). A retry then never crowds out another message.
+    pub(super) fn learn_merges(&mut self, node: usize, before: OutboxId, sent: OutboxId) -> OutboxId {
+        let Capacity { messages: capacity, .. } = self.capacity.expect("the links have a capacity");
+        let mut messages = self.outboxes[node].content(before).as_slice().to_vec();
+
+        for &message @ (to, _) in self.sends(node, sent) {
+            messages.push(message);
+            let link = Vec::from_iter((0..messages.len()).filter(|place| messages[*place].0 == to));
+            if link.len() > capacity.into() {
+                let copy = link.iter().rfind(|place| messages[..**place].contains(&messages[**place]));
+                messages.remove(copy.copied().unwrap_or(messages.len() - 1));
+            }
+        }
+        self.intern_reached_outbox(node, self.outbox_of(messages))
     }
 
     fn with_message(&self, mut messages: Vec<Message>, message: Message) -> Vec<Message> {

@@ -235,6 +235,8 @@ impl Space {
 
         let after = if self.loses_overflow() {
             self.learn_losses(node, before, sent)
+        } else if self.merges_overflow() {
+            self.learn_merges(node, before, sent)
         } else {
             let mut outbox = table.content(before).clone();
             outbox.send(self.links, self.sends(node, sent).iter().copied());

@@ -134,7 +134,12 @@ impl Space {
         let Some(outbox_of_node) = self.outboxes[i].after_sends(before_sends, successor.sent) else {
             return Lookup::Unlearned;
         };
-        if sender == node && successor.id == ids[i] && outbox_of_node == outboxes[i] {
+        // A full link could also have lost another message than the new one.
+        if sender == node
+            && successor.id == ids[i]
+            && outbox_of_node == outboxes[i]
+            && !self.may_lose(i, successor.sent)
+        {
             return Lookup::Stutters;
         }
 

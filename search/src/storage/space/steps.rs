@@ -113,7 +113,9 @@ impl Space {
     ) -> bool {
         (self.sees_all || self.is_timed()) && successor == Some(ids[node]) && self.faults_of(event) == 0 && {
             let mut after = ids.to_vec();
-            self.advance_outboxes(&mut after, node, event) && after == ids
+            self.advance_outboxes(&mut after, node, event)
+                && after == ids
+                && !(self.loses_overflow() && self.may_lose(node, self.sent_id(node, ids[node], event)))
         }
     }
 

@@ -39,7 +39,8 @@ use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, STATES_PER_TUPLE, Stop}
 use crate::strategy::work::{LOSSY_STEP, Pause, Paused, Work};
 
 /// The reason why a reduced search on queues goes without symmetry.
-const NO_SYMMETRY: &str = "the dominance reduction has none on links that consume messages";
+const NO_SYMMETRY: &str =
+    "the search was reduced, which on these links rules it out; a plain search with a capacity can use it";
 
 /// A [`BreadthFirst`] search, as the engine runs it.
 #[derive(Clone, Copy)]

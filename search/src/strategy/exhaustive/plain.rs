@@ -58,7 +58,7 @@ fn refuse_if_lost(engine: &Engine<'_>, results: &mut Results) {
 
     if !Target::of(&results.verdict, engine.settings).is_reached_by(&trace.start, &trace.events) {
         let reason = format!(
-            "`{name}` reads the network, and fails once a full link has lost a message; check it without `capacity`, or let it allow for lost messages"
+            "`{name}` fails once a full link has lost a message, which it, a prune or an assumption sees in the network; check it without `capacity`"
         );
         results.verdict = Verdict::Refused { reason };
         results.trace = None;

@@ -5,7 +5,10 @@ mod actions;
 mod advice;
 mod auto;
 mod bounds;
+mod capacity;
 mod classes;
+#[path = "../../benches/classics/protocols/mod.rs"]
+mod classics;
 mod clients;
 mod crash_options;
 mod crashes;
@@ -25,6 +28,7 @@ mod protocols;
 mod queues;
 mod refusals;
 mod strategies;
+mod tcp;
 mod timers;
 mod unwritten;
 mod viewer;

@@ -249,6 +249,6 @@ fn auto_gives_up_on_an_endless_queue() {
     let report = Check::new(model).links(Links::ReliableFifo).auto().max_states(200_000).verbose().run();
 
     let text = report.to_string();
-    assert!(text.contains("next: to get a proof, let each timer"), "{text}");
+    assert!(text.contains("next: to get a proof for bounded queues, use `.capacity(2)`"), "{text}");
     assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
 }

@@ -1,0 +1,65 @@
+//! Asks the questions that a graph has left open again, on other bounded links.
+
+use super::trap::FinishAnswer;
+use super::{Answer, Answers, Liveness, Questions, check_graph};
+use crate::config::{Capacity, Config, Overflow};
+use crate::model::state::State;
+use crate::results::Results;
+
+/// Looks for a counterexample with short queues, after endless ones have ended a search early. It is real, and may be much deeper.
+pub(super) fn refute(
+    starts: &[State],
+    config: &Config,
+    questions: Questions<'_>,
+    first: &Answers,
+) -> Option<(Results, Answers)> {
+    let suggested = first.pile.as_ref().filter(|_| first.has_stopped_early)?.capacity;
+    let needed = starts.iter().map(State::longest_link).fold(suggested, usize::max);
+    let capacity = Capacity { messages: needed.try_into().ok()?, overflow: Overflow::Waits };
+    let (results, mut answers) =
+        check_graph(starts, &Config { capacity: Some(capacity), ..config.clone() }, questions);
+
+    // Nobody has asked for the bound, so nothing counts as proved within it.
+    let is_failure =
+        |answer: &Answer| matches!(answer, Answer::Violated | Answer::Finish(FinishAnswer::Trap(_)));
+    for answer in answers.deadlock.iter_mut().chain(answers.properties.iter_mut().map(|it| &mut it.answer)) {
+        if !is_failure(answer) {
+            *answer = Answer::Limited;
+        }
+    }
+    results.verdict.is_failure().then_some((results, answers))
+}
+
+/// Asks again where waiting steps have left a question open, on links that drop what does not fit.
+///
+/// Such links never stop a run, and have all runs within the capacity. So what holds for all their runs is proved. That a goal stays
+/// reachable is not, since the way there might need a drop.
+pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
+    let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
+    let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));
+    let all = answers.properties.iter_mut().zip(questions.properties);
+    let open =
+        all.filter(|(it, property)| is_full(&it.answer) && !matches!(property, Liveness::CanFinish(_)));
+    let (open, properties): (Vec<_>, Vec<_>) = open.map(|(it, property)| (it, property.clone())).unzip();
+    if stuck.is_none() && open.is_empty() {
+        return;
+    }
+
+    if !starts[0].links().may_lose() {
+        // A view has to be exact only in real executions.
+        let Some(announce) = questions.announce_drops.filter(|_| !starts[0].has_views()) else { return };
+        announce();
+    }
+
+    let capacity = config.capacity.map(|capacity| Capacity { overflow: Overflow::Merges, ..capacity });
+    let questions = Questions { stuck, properties: &properties, ..questions };
+    let (_, again) = check_graph(starts, &Config { capacity, ..config.clone() }, questions);
+
+    let holds = |answer: &Answer| matches!(answer, Answer::Holds);
+    if let Some(answer) = again.deadlock.filter(holds) {
+        answers.deadlock = Some(answer);
+    }
+    for (open, again) in open.into_iter().zip(again.properties).filter(|(_, again)| holds(&again.answer)) {
+        open.answer = again.answer;
+    }
+}

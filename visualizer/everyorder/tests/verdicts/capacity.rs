@@ -1,0 +1,219 @@
+//! Verdicts on links that are full.
+
+use std::time::Duration;
+
+use everyorder::search::Conclusion::{Failed, Passed, Undecided};
+use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
+use serde::{Deserialize, Serialize};
+
+use crate::proofs::concludes;
+
+const SENDER: Address = Address::server(1);
+const RECEIVER: Address = Address::server(2);
+const OTHER: Address = Address::server(3);
+
+/// Sends three messages, one on each tick or all at once.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Sender {
+    sent: u8,
+    burst: u8,
+}
+
+impl Node for Sender {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        ctx.set_timer((), Duration::from_millis(10));
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<(), ()>) {
+        (0..self.burst).for_each(|_| ctx.send(RECEIVER, ()));
+        self.sent += self.burst;
+        if self.sent < 3 {
+            self.init(ctx);
+        }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Receiver(u8);
+
+impl Node for Receiver {
+    type Message = ();
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+        self.0 += 1;
+    }
+}
+
+fn transfer(burst: u8) -> Model {
+    let nodes = Model::new().node(SENDER, Sender { sent: 0, burst }).node(RECEIVER, Receiver(0));
+    nodes.links(Links::ReliableFifo)
+}
+
+#[test]
+fn a_halt_that_only_the_capacity_causes_is_inconclusive() {
+    let has_all = || Predicate::for_each("all have arrived", |_, it: &Receiver| (it.0 == 3).into());
+    let checks = |burst| {
+        let with_goal = Check::new(transfer(burst).goal(has_all()));
+        [with_goal.deadlock(), Check::new(transfer(burst).eventually_always(has_all()))]
+    };
+
+    for check in checks(1) {
+        concludes(Passed, check.capacity(1).strict());
+    }
+    for check in checks(3) {
+        concludes(Passed, check.clone().capacity(3).strict());
+
+        let report = check.capacity(2).strict().run();
+        assert!(![Passed, Failed].contains(&report.conclusion()), "{report}");
+        assert!(report.to_string().contains("raise `capacity`"), "{report}");
+    }
+}
+
+/// Sends the next messages of its script on each tick, and repeats the last ones until it has an answer that counts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Caller {
+    script: Vec<Vec<(Address, u8)>>,
+    /// Whether it begins the script again instead. An answer from the other server then counts only if it is for the latest tick.
+    cycles: bool,
+    ticks: usize,
+    is_done: bool,
+}
+
+impl Node for Caller {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        ctx.set_timer((), Duration::from_millis(10));
+    }
+
+    fn on_message(&mut self, from: Address, value: u8, _: &mut Context<u8, ()>) {
+        self.is_done |= from == RECEIVER || usize::from(value) != self.ticks;
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        if self.is_done {
+            return;
+        }
+        self.script[self.ticks].iter().for_each(|(to, value)| ctx.send(*to, *value));
+
+        let length = self.script.len();
+        self.ticks = if self.cycles { (self.ticks + 1) % length } else { (self.ticks + 1).min(length - 1) };
+        self.init(ctx);
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Callee {
+    answers: bool,
+    first: Option<u8>,
+    last: Option<u8>,
+    has_repetition: bool,
+}
+
+impl Node for Callee {
+    type Message = u8;
+    type Timer = ();
+
+    fn on_message(&mut self, from: Address, value: u8, ctx: &mut Context<u8, ()>) {
+        if self.answers {
+            return ctx.send(from, value);
+        }
+        self.first.get_or_insert(value);
+        self.has_repetition |= self.last.replace(value) == Some(value);
+    }
+}
+
+fn call(script: &[&[(Address, u8)]], cycles: bool, answers: bool) -> Model {
+    let script = script.iter().map(|sends| sends.to_vec()).collect();
+    let caller = Caller { script, cycles, ticks: 0, is_done: false };
+    Model::new().node(SENDER, caller).node(RECEIVER, Callee { answers, ..Callee::default() })
+}
+
+fn is_done() -> Predicate {
+    Predicate::for_each("it is done", |_, caller: &Caller| caller.is_done.into())
+}
+
+#[test]
+fn a_full_link_can_lose_an_old_message_for_a_retry() {
+    let is_early = Predicate::for_each("it has an early one", |_, it: &Callee| (it.first != Some(2)).into());
+    let model = call(&[&[(RECEIVER, 0)], &[(RECEIVER, 2)]], false, false).invariant(is_early);
+    concludes(Failed, Check::new(model).links(Links::Fifo).capacity(1));
+}
+
+#[test]
+fn a_step_invariant_sees_a_retry_that_a_full_link_loses() {
+    let only_receives = StepPredicate::new("nothing is sent twice", |step| {
+        let has_message = step.before.any_message::<u8>(|_, _, _| true);
+        (step.event.node() != SENDER || !has_message).into()
+    });
+    let model = call(&[&[(RECEIVER, 0)]], false, false).step_invariant(only_receives);
+    concludes(Failed, Check::new(model).links(Links::Fifo).capacity(1));
+}
+
+#[test]
+fn a_goal_that_needs_a_loss_does_not_stay_reachable() {
+    let has_gap = Predicate::for_each("it has seen a gap", |_, it: &Callee| it.has_repetition.into());
+    let model = call(&[&[(RECEIVER, 0)], &[(RECEIVER, 1)]], true, false).goal(has_gap);
+    concludes(Undecided, Check::new(model).links(Links::Fifo).can_finish().capacity(2));
+}
+
+#[test]
+fn retries_that_fill_both_directions_are_proved_to_finish() {
+    let model = || call(&[&[(RECEIVER, 0), (RECEIVER, 1)]], false, true);
+    for links in [Links::AtMostOnce, Links::Fifo, Links::ReliableFifo] {
+        concludes(Passed, Check::new(model().eventually_always(is_done())).links(links).capacity(2).strict());
+    }
+}
+
+#[test]
+fn a_link_to_a_dead_node_does_not_hide_a_livelock() {
+    let rounds: [&[_]; 2] = [&[(RECEIVER, 0), (OTHER, 0)], &[(RECEIVER, 1), (OTHER, 1)]];
+    let model = call(&rounds, true, true).node(OTHER, Callee { answers: true, ..Callee::default() });
+    let check = Check::new(model.goal(is_done())).crashes(1).restarts(0).crashing([RECEIVER]).livelock();
+
+    concludes(Failed, check.clone());
+    for links in [Links::Fifo, Links::ReliableFifo] {
+        concludes(Undecided, check.clone().links(links).capacity(2));
+    }
+}
+
+#[test]
+fn a_goal_that_is_missed_within_a_capacity_has_its_livelock() {
+    let model = call(&[&[(RECEIVER, 0)]], false, false).goal(is_done());
+    concludes(Failed, Check::new(model).links(Links::ReliableFifo).livelock().capacity(2));
+}
+
+/// Counts its ticks up to a limit.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter(u16);
+
+impl Node for Counter {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        if self.0 < 1_000 {
+            ctx.set_timer((), Duration::from_millis(10));
+        }
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, ()>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        self.0 += 1;
+        self.init(ctx);
+    }
+}
+
+#[test]
+fn a_livelock_behind_endless_queues_is_found_although_the_search_stops_early() {
+    let model = call(&[&[(RECEIVER, 0)]], false, false).node(OTHER, Counter(0)).eventually_always(is_done());
+    concludes(Failed, Check::new(model).links(Links::ReliableFifo).auto());
+}
