@@ -31,9 +31,15 @@ fn draw(seed: u64, shape: Shape, bound: Option<Bound>) -> (Network, Reached) {
     }
 }
 
+fn start(network: Network) -> State {
+    State::initial(&network.system(Links::ReliableFifo)).unwrap()
+}
+
 fn with_persistent_sets(network: Network, settings: &Settings) -> Results {
-    let start = State::initial(&network.system(Links::ReliableFifo)).unwrap();
-    BreadthFirst::new(settings).with_persistent_sets(&[start]).expect("the reduction applies").results
+    BreadthFirst::new(settings)
+        .with_persistent_sets(&[start(network)])
+        .expect("the reduction applies")
+        .results
 }
 
 /// Returns a predicate that always holds, and the tuples that it has seen.
@@ -77,13 +83,14 @@ fn persistent_sets_reach_every_local_state_and_every_end() {
     tally.require(is_sample, &["half of the states are saved"]);
 }
 
+fn has_pair(modes: &[u8], pair: [Local; 2]) -> bool {
+    pair.iter().all(|(node, mode)| modes[usize::from(*node)] == *mode)
+}
+
 /// Returns all pairs of locals, with the number of tuples that have each.
 fn pairs(network: Network, reached: &Reached) -> BTreeMap<[Local; 2], usize> {
     let locals = Vec::from_iter((0..network.nodes).flat_map(|node| (0..MODES).map(move |mode| (node, mode))));
-    let count = |pair: [Local; 2]| {
-        let has_pair = |modes: &&Vec<u8>| pair.iter().all(|(node, mode)| modes[usize::from(*node)] == *mode);
-        reached.tuples.iter().filter(has_pair).count()
-    };
+    let count = |pair| reached.tuples.iter().filter(|modes| has_pair(modes, pair)).count();
     let all = locals.iter().flat_map(|a| locals.iter().filter(|b| a.0 < b.0).map(|b| [*a, *b]));
     all.map(|pair| (pair, count(pair))).collect()
 }
@@ -112,6 +119,11 @@ fn persistent_sets_find_a_pair_of_local_states_exactly_if_it_occurs() {
                 assert!(Target::new(&results.verdict, &settings).is_reached_by(&trace.start, &trace.events));
             }
             tally.count(results.verdict.word());
+
+            let of_all = Predicate::holds("apart", move |view| !has_pair(&tuple(view), pair));
+            let settings = Settings::default().threads(1).invariant(of_all);
+            let searched = BreadthFirst::new(&settings).with_persistent_sets(&[start(network)]);
+            assert!(searched.is_none_or(|it| it.results.verdict.is_failure() == (count > 0)));
         }
     });
     tally.require(is_sample, &["violated", "exhausted"]);
