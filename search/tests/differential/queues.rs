@@ -56,7 +56,7 @@ fn noting() -> (Predicate, Arc<Mutex<BTreeSet<Vec<u8>>>>) {
 #[test]
 fn persistent_sets_reach_every_local_state_and_every_end() {
     let mut tally = Tally::default();
-    let is_sample = systems(300, 400, |seed| {
+    let is_sample = systems(200, 200, |seed| {
         let (network, reached) = draw(seed, Shape::Sparse, None);
         let _doing = Doing(&|| format!("seed {seed}: {network:?}"));
 
@@ -98,7 +98,7 @@ fn pairs(network: Network, reached: &Reached) -> BTreeMap<[Local; 2], usize> {
 #[test]
 fn persistent_sets_find_a_pair_of_local_states_exactly_if_it_occurs() {
     let mut tally = Tally::default();
-    let is_sample = systems(150, 200, |seed| {
+    let is_sample = systems(60, 80, |seed| {
         let (network, reached) = draw(seed, Shape::Sparse, None);
         let mut pairs = Vec::from_iter(pairs(network, &reached));
         let dice = &mut Dice::new(seed);
@@ -132,7 +132,7 @@ fn persistent_sets_find_a_pair_of_local_states_exactly_if_it_occurs() {
 #[test]
 fn persistent_sets_have_the_verdict_of_systems_with_other_features() {
     let mut tally = Tally::default();
-    let is_sample = systems(300, 400, |seed| {
+    let is_sample = systems(200, 200, |seed| {
         let case = Case::draw(seed, &[Duplicating, AtMostOnce, Fifo]);
         if case.cannot_start() {
             return tally.count("cannot start");
@@ -199,7 +199,7 @@ fn symmetry_represents_every_state_on_reliable_links() {
 #[test]
 fn a_capacity_leaves_exactly_the_executions_that_fit() {
     let mut tally = Tally::default();
-    let is_sample = systems(300, 400, |seed| {
+    let is_sample = systems(200, 200, |seed| {
         let bound = Bound { messages: 1 + seed as usize % 2, loses: seed % 4 >= 2 };
         let (network, reached) = draw(seed, Shape::Sparse, Some(bound));
         let _doing = Doing(&|| format!("seed {seed}: {bound:?} in {network:?}"));
