@@ -45,7 +45,7 @@ pub(crate) enum Overflow {
     Waits,
     /// It happens, and the link loses any one message.
     Loses,
-    /// It happens, and the link drops the newest message that it holds twice, or else the newest.
+    /// The link drops a message that it holds twice. If it has none, the step waits.
     Merges,
 }
 

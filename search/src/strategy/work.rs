@@ -37,7 +37,7 @@ pub(crate) trait Rival {
     fn advance(&mut self) -> Work;
 }
 
-/// What the sizes of both searches say about a rival.
+/// The chances of a rival, judged by the sizes of both searches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Prospect {
     /// It is likely to end first.

@@ -21,7 +21,7 @@ pub(super) struct Network {
     pub(super) shape: Shape,
 }
 
-/// Who talks to whom.
+/// The pattern of rules and links.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Shape {
     /// Each machine has its own rules, and two neighbors.
@@ -56,7 +56,7 @@ struct World {
     queues: BTreeMap<(u8, u8), Vec<u8>>,
 }
 
-/// What the enumerator has found.
+/// The results of the enumerator.
 #[derive(Default)]
 pub(super) struct Reached {
     /// The number of states by depth.

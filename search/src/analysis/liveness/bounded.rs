@@ -7,7 +7,9 @@ use crate::model::state::State;
 use crate::results::Results;
 
 /// Looks for a counterexample with short queues, after endless ones have ended a search early. It is real, and may be much deeper.
-pub(super) fn refute(
+///
+/// If short queues cannot tell, the search runs to its limit after all.
+pub(super) fn look_deeper(
     starts: &[State],
     config: &Config,
     questions: Questions<'_>,
@@ -16,23 +18,31 @@ pub(super) fn refute(
     let suggested = first.pile.as_ref().filter(|_| first.has_stopped_early)?.capacity;
     let needed = starts.iter().map(State::longest_link).fold(suggested, usize::max);
     let capacity = Capacity { messages: needed.try_into().ok()?, overflow: Overflow::Waits };
-    let (results, mut answers) =
-        check_graph(starts, &Config { capacity: Some(capacity), ..config.clone() }, questions);
+    let bounded = Config { capacity: Some(capacity), ..config.clone() };
+    let (results, mut answers) = check_graph(starts, &bounded, questions);
+    if results.verdict.is_without_finding() {
+        prove(starts, &bounded, Questions { announce_drops: None, ..questions }, &mut answers);
+    }
 
-    // Nobody has asked for the bound, so nothing counts as proved within it.
-    let is_failure =
-        |answer: &Answer| matches!(answer, Answer::Violated | Answer::Finish(FinishAnswer::Trap(_)));
+    let mut is_open = false;
     for answer in answers.deadlock.iter_mut().chain(answers.properties.iter_mut().map(|it| &mut it.answer)) {
-        if !is_failure(answer) {
+        is_open |= matches!(answer, Answer::Full(_) | Answer::Finish(FinishAnswer::Trap(_)));
+
+        // The user has not asked for the bound, so nothing counts as proved within it.
+        if !matches!(answer, Answer::Violated) {
             *answer = Answer::Limited;
         }
     }
-    results.verdict.is_failure().then_some((results, answers))
+
+    if results.verdict.is_failure() {
+        return Some((results, answers));
+    }
+    is_open.then(|| check_graph(starts, config, Questions { stops_early: false, ..questions }))
 }
 
-/// Asks again where waiting steps have left a question open, on links that drop what does not fit.
+/// Asks again where waiting steps have left a question open, on links that drop a copy of a message to make room.
 ///
-/// Such links never stop a run, and have all runs within the capacity. So what holds for all their runs is proved. That a goal stays
+/// Such links have all runs within the capacity, and retries cannot halt them. So what holds for all their runs is proved. That a goal stays
 /// reachable is not, since the way there might need a drop.
 pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
     let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));

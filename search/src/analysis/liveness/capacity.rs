@@ -40,15 +40,22 @@ impl Graph<'_> {
 
         let stuck = components.iter().filter(is_stuck).flatten();
         let halting = stuck.filter_map(|state| self.overflow(*state)).min();
-        let for_good =
-            || self.states().filter(|state| is_open(*state)).find_map(|state| self.dead_end(state));
-        halting.or_else(|| self.never_fitting()).or_else(for_good)
+        halting.or_else(|| self.never_fitting()).or_else(|| self.waits_forever(is_open))
+    }
+
+    /// Returns the [dead end](Self::dead_end) of the first selected state that has one.
+    pub(super) fn waits_forever(&self, is_selected: impl Fn(u32) -> bool) -> Option<u32> {
+        self.space().capacity?;
+        let mut expanded =
+            self.states().filter(|state| self.is(*state, Status::Expanded) && is_selected(*state));
+        expanded.find_map(|state| self.dead_end(state))
     }
 
     /// Returns an overfull state after a step of a state, if that link never delivers again. The step then waits forever.
     fn dead_end(&self, state: u32) -> Option<u32> {
         let successors = || self.certain(state).map(|edge| edge.to);
-        successors().filter(|next| self.is(*next, Status::Overfull)).find(|next| {
+        let possible = self.fair(state).iter().map(|edge| edge.to);
+        possible.filter(|next| self.is(*next, Status::Overfull)).find(|next| {
             let (from, to, _) = self.overfull_link(*next);
             let is_up = |state: u32| self.space().local(to, self.ids(state)[to]).up;
             !self.space().is_connected(from, to) || !successors().chain([state]).any(is_up)

@@ -147,8 +147,8 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
         return (results, answers);
     }
 
-    if let Some(refuted) = bounded::refute(starts, config, questions, &answers) {
-        return refuted;
+    if let Some(deeper) = bounded::look_deeper(starts, config, questions, &answers) {
+        return deeper;
     }
     bounded::prove(starts, config, questions, &mut answers);
     (results, answers)
@@ -303,7 +303,7 @@ impl Checker<'_> {
                     || is_certain && self.graph.states().any(|state| is_unknown(state, &finishes))
             });
             let blocked = self.graph.blocked(&Vec::from_iter(finishes.iter().map(|it| !it)), None);
-            match blocked.filter(|_| is_certain) {
+            match blocked.or_else(|| self.graph.waits_forever(|_| true)).filter(|_| is_certain) {
                 Some(state) => (Answer::Full(self.graph.blockage(self.starts, state)), skips_a_node),
                 None => (Answer::Finish(answer), skips_a_node),
             }
@@ -352,7 +352,7 @@ impl Checker<'_> {
 
     fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
         let mut held_up = None;
-        let mut blocked = self.graph.never_fitting();
+        let mut blocked = self.graph.never_fitting().or_else(|| self.graph.waits_forever(|_| true));
         for state in self.graph.states() {
             let graph = &self.graph;
             let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
@@ -365,6 +365,8 @@ impl Checker<'_> {
             if !is_idle && !is_held_up {
                 continue;
             }
+            blocked = blocked.or(graph.overflow(state));
+
             let may_end = deadlock::may_end(ends, &View::new(&graph.space().state_ref(graph.ids(state))));
             if may_end.map_err(|(predicate, panic)| self.graph.panicked(state, predicate, panic))? {
                 let at_rest = self.graph.space().state_ref(self.graph.ids(state));
@@ -379,8 +381,6 @@ impl Checker<'_> {
             }
             if is_assumed {
                 held_up.get_or_insert(state);
-            } else {
-                blocked = blocked.or(self.graph.overflow(state));
             }
         }
         Ok(match held_up {

@@ -500,7 +500,7 @@ impl State {
         }
     }
 
-    /// Returns such a reason other than the links. Symmetry assumes that there is none.
+    /// Returns such a reason other than the links. Any such reason rules out symmetry.
     pub(crate) fn coupling_of_nodes(&self) -> Option<&'static str> {
         let of_time = self.zone.as_ref().map(|_| TIMED);
         of_time.or(self.shares_budget().then_some("nodes share the budget of an action"))

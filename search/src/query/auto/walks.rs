@@ -31,7 +31,7 @@ pub(super) struct Walks {
     work: Work,
     has_begun: bool,
     may_crash: bool,
-    /// Whether they yield to a proof from the start, in short turns. Without losses and crashes, there are no faults to aim at.
+    /// Whether they yield to a proof from the start, in short turns. Walks gain most from losses and crashes.
     is_modest: bool,
     /// The campaigns of the latest turn.
     campaigns: Range<u64>,

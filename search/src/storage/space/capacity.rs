@@ -131,7 +131,9 @@ impl Space {
             let link = Vec::from_iter((0..messages.len()).filter(|place| messages[*place].0 == to));
             if link.len() > capacity.into() {
                 let copy = link.iter().rfind(|place| messages[..**place].contains(&messages[**place]));
-                messages.remove(copy.copied().unwrap_or(messages.len() - 1));
+                if let Some(copy) = copy {
+                    messages.remove(*copy);
+                }
             }
         }
         self.intern_reached_outbox(node, self.outbox_of(messages))

@@ -65,7 +65,7 @@ impl Pile {
         self.copies > before.copies && self.copies >= ENDLESS_COPIES && space.outbox_bytes() >= ENDLESS_BYTES
     }
 
-    /// Returns whether it is large, and its sender can go on sending forever without receiving anything.
+    /// Returns whether it is large, and its sender can continue to send forever without receiving anything.
     pub(crate) fn is_endless(&self, space: &Space) -> bool {
         let Some((_, event)) = self.delivery.filter(|_| self.copies >= COPIES_MIN) else { return false };
         let sender = event.group();

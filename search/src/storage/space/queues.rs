@@ -39,7 +39,7 @@ pub(crate) struct Change {
     pub(crate) hash: u64,
 }
 
-/// What the tables know of an enabled event.
+/// The entry of the tables for an enabled event.
 #[derive(Clone, Copy)]
 pub(crate) enum Lookup {
     /// Its handler has not run on this component.

@@ -46,7 +46,7 @@ impl NodeSet {
     }
 }
 
-/// What a search assumes about the future of each node. The default is that nobody ever sends.
+/// The assumptions of a search about the future of each node. By default, no node ever sends.
 #[derive(Default)]
 pub(crate) struct Outlook {
     /// By node and component, the receivers of all later messages.
@@ -93,12 +93,12 @@ fn later_receivers(space: &Space, node: usize) -> Vec<NodeSet> {
     let components = &space.nodes[node].components;
     let mut receivers = vec![NodeSet::default(); components.len()];
     let mut predecessors = vec![Vec::new(); components.len()];
-    for id in 0..components.len() {
+    for (id, own) in receivers.iter_mut().enumerate() {
         components.for_each_in_row(&space.layouts[node], id as ComponentId, |_, successor| {
             predecessors[successor.id as usize].push(id);
             for (to, _) in space.sends(node, successor.sent) {
                 if space.is_connected(node, usize::from(*to)) {
-                    receivers[id].insert(usize::from(*to));
+                    own.insert(usize::from(*to));
                 }
             }
         });

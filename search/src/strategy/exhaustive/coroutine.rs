@@ -13,7 +13,7 @@ use crate::model::audit;
 use crate::model::pool::STACK_BYTES;
 use crate::strategy::engine::memory;
 
-/// Hands a report to the caller, and waits for the next turn. Returns `false` if there is none.
+/// Hands a report to the caller, and waits for the next turn. Returns whether it gets one.
 pub(super) type Yield<'a, T> = &'a dyn Fn(T) -> bool;
 
 /// The handle of a search that reports a `T` after each turn. Dropping it ends the search.

@@ -1,6 +1,6 @@
 //! Tries the search with [persistent sets](crate::strategy::bfs::persistent), beside the plain one.
 //!
-//! It runs in *passes*. The first assumes that nobody sends, and each later one assumes what the steps so far have shown. The handlers'
+//! It runs in *passes*. The first assumes that no node sends, and each later one assumes what the steps so far have shown. The handlers'
 //! results stay in the tables, so a pass only repeats lookups. Any finding is real, and the first pass that ends without a contradiction
 //! is a proof.
 

@@ -185,6 +185,16 @@ fn a_link_to_a_dead_node_does_not_hide_a_livelock() {
 }
 
 #[test]
+fn a_halt_at_a_valid_end_does_not_prove_freedom_from_deadlock() {
+    let script: [&[_]; 3] = [&[(RECEIVER, 0)], &[(RECEIVER, 1)], &[(RECEIVER, 2)]];
+    let model = call(&script, false, false).ends_when(Predicate::always()).goal(Predicate::always());
+    let check = Check::new(model).links(Links::ReliableFifo).crashes(1).restarts(0).crashing([RECEIVER]);
+
+    concludes(Undecided, check.clone().deadlock().capacity(2));
+    concludes(Undecided, check.can_finish().capacity(2));
+}
+
+#[test]
 fn a_goal_that_is_missed_within_a_capacity_has_its_livelock() {
     let model = call(&[&[(RECEIVER, 0)]], false, false).goal(is_done());
     concludes(Failed, Check::new(model).links(Links::ReliableFifo).livelock().capacity(2));

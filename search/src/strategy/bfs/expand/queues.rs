@@ -30,7 +30,7 @@ impl Expander<'_> {
         let is_plain =
             space.symmetry.is_none() && space.capacity.is_none() && settings.step_invariants.is_empty();
 
-        // With these, even a state that has steps may be at rest.
+        // With these, even a state that has steps may be a deadlock.
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         let has_idle_steps = space.has_choices() || actions.any(Action::is_optional);
 

@@ -1,6 +1,6 @@
 //! Leader election on a unidirectional ring, by Dolev, Klawe and Rodeh.
 //!
-//! With the bug, a node that survives a round keeps its old value, so that nobody is elected.
+//! With the bug, a node that survives a round keeps its old value, so that no node is elected.
 
 use everyorder::{Address, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
