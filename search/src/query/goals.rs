@@ -13,30 +13,12 @@ use super::refusal::QueryError;
 use super::run::Run;
 use super::vacuity::{self, Usage};
 use super::warnings::Warnings;
+use super::witness::Witness;
 use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
-use crate::strategy::exhaustive::{Reduction, Remarks};
-
-/// A state that satisfies a goal, among those of the search for violations.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Witness {
-    /// Its depth, if no state of less depth satisfies the goal.
-    least_depth: Option<u32>,
-    usage: Usage,
-}
-
-/// Returns the witness that a search has found for each of the first goals.
-pub(super) fn witnesses(goals: &[Predicate], remarks: &Remarks, start: &State) -> Vec<Option<Witness>> {
-    let witness = |(goal, depth): (&Predicate, &Option<u32>)| {
-        depth.map(|depth| Witness {
-            least_depth: (!remarks.has_persistent_sets).then_some(depth),
-            usage: vacuity::of_predicate(goal, start),
-        })
-    };
-    goals.iter().zip(&remarks.goal_depths).map(witness).collect()
-}
+use crate::strategy::exhaustive::Reduction;
 
 impl Query {
     /// Returns the goals for which the search for violations looks among its states.

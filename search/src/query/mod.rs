@@ -26,6 +26,7 @@ mod totals;
 mod vacuity;
 pub(crate) mod variation;
 mod warnings;
+mod witness;
 
 use std::fmt;
 use std::str::FromStr;

@@ -8,11 +8,11 @@ use tracefile::numbers::counted;
 
 use super::allocation::Turn;
 use super::covered::Covered;
-use super::goals::Witness;
 use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::Feature;
+use super::witness::Witness;
 use super::{DEFAULT_STATES, Query, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;

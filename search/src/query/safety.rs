@@ -14,6 +14,7 @@ use super::report::Details;
 use super::run::Run;
 use super::vacuity::{self, Usage};
 use super::warnings::Warnings;
+use super::witness::witnesses;
 use super::{budgets, goals, keep_going};
 use crate::model::ignored::Ignored;
 use crate::model::state::State;
@@ -91,7 +92,7 @@ impl Run<'_> {
                 config.seek(sought, starts);
                 let (results, mut details) =
                     self.query.search(starts, &config, is_lazy.then_some("lazy"), pause)?;
-                details.witnesses = goals::witnesses(sought, &details.remarks, &starts[0]);
+                details.witnesses = witnesses(sought, &details.remarks, &starts[0]);
                 seen = Some(self.see(settings, starts, &results, details));
                 Ok(results)
             })

@@ -8,10 +8,10 @@ use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
 use super::covered::Covered;
-use super::goals::Witness;
 use super::ledger::OWN;
 use super::omission::Omission;
 use super::report::Report;
+use super::witness::Witness;
 use crate::model::state::State;
 use crate::results::{Coverage, Results, Stats, Verdict};
 use crate::storage::space::pile::Piled;

@@ -18,6 +18,7 @@ use std::time::Instant;
 use serde::Serialize;
 
 pub use self::builder::BreadthFirst;
+use self::partial_order::PartialOrder;
 use crate::config::Config;
 use crate::counterexample::minimize::Target;
 use crate::model::state::State;
@@ -31,7 +32,6 @@ use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine, overtime};
-use crate::strategy::exhaustive::partial_order::PartialOrder;
 use crate::strategy::exhaustive::plan::{Mode, Plan};
 use crate::strategy::exhaustive::weaker::{Ladder, Waste, Weakening, Weaker};
 use crate::strategy::missed;
