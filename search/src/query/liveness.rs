@@ -32,12 +32,15 @@ impl Run<'_> {
             return Ok(());
         }
         self.announce("deadlocks and liveness violations", is_lazy);
+
+        // A deferred property that stays open passes, so giving up early could turn a failure into a pass.
+        let may_pass_open = !query.deferred.is_empty() && !query.strict;
         let questions = Questions {
             stuck,
             properties: &properties,
             losses: query.losses,
             max_handler_calls: query.calls(),
-            stops_early: query.is_unlimited() && !query.accept_bound,
+            stops_early: query.is_unlimited() && !query.accept_bound && !may_pass_open,
             announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),
         };
         let (mut answers, mut usages, mut ends) = (Answers::default(), Vec::new(), Usage::Unknown);
@@ -141,7 +144,7 @@ impl Run<'_> {
                         property.map_or("freedom from deadlock".to_owned(), |_| format!("`{name}`"));
                     Status::Undecided {
                         reason: format!(
-                            "{subject} depends on the capacity: {event}; raise `capacity`, or limit the sends if that link fills at any capacity"
+                            "{subject} depends on the capacity: {event}; raise `capacity`, or check on duplicating links if no number is enough"
                         ),
                     }
                 }
