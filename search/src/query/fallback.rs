@@ -43,7 +43,9 @@ impl Query {
         let work = remarks.work.max(WORK_MIN);
         let mut fallback =
             Fallback { work, work_of_walks: work, states: DEFAULT_STATES, reduces: remarks.would_reduce };
-        if remarks.would_order || remarks.would_weaken && (remarks.would_reduce || !self.no_weaker_links) {
+        if remarks.would_use_persistent_sets
+            || remarks.would_weaken && (remarks.would_reduce || !self.no_weaker_links)
+        {
             fallback.reduces = true;
             fallback.work += PROOF_SHARES * work;
             fallback.states += DEFAULT_STATES;

@@ -170,9 +170,8 @@ pub struct Query {
     pub losses: Option<u16>,
     /// The most messages on each link that consumes them, which makes a system that retries forever finite.
     ///
-    /// It bounds the exhaustive searches and the checks of liveness, and a pass states it. A full link that may lose messages loses one,
-    /// and a step that would overfill a reliable link waits. Every counterexample is an execution on unbounded links, so walks ignore
-    /// it, and a deadlock or a livelock that only the bound causes is inconclusive.
+    /// It bounds the exhaustive searches and the checks of liveness, and a pass states it. Every counterexample is an execution on
+    /// unbounded links, so walks ignore it, and a deadlock or a livelock that only the bound causes is inconclusive.
     pub capacity: Option<u16>,
     /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
     pub assumptions: Vec<Predicate>,

@@ -154,7 +154,7 @@ impl Run<'_> {
             if is_limited {
                 (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
                 all.remarks.would_weaken = details.remarks.would_weaken;
-                all.remarks.would_order = details.remarks.would_order;
+                all.remarks.would_use_persistent_sets = details.remarks.would_use_persistent_sets;
                 all.remarks.pile = details.remarks.pile;
             }
             self.report.earlier.extend(earlier);

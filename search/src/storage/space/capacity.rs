@@ -32,7 +32,7 @@ impl Space {
 
     /// Returns whether a full link could lose some of a node's sends, so that they matter even if its outbox stays the same.
     #[inline]
-    pub(crate) fn may_lose(&self, node: usize, sent: OutboxId) -> bool {
+    pub(crate) fn may_lose_sends(&self, node: usize, sent: OutboxId) -> bool {
         self.loses_overflow() && !self.sends(node, sent).is_empty()
     }
 

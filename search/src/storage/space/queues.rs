@@ -138,7 +138,7 @@ impl Space {
         if sender == node
             && successor.id == ids[i]
             && outbox_of_node == outboxes[i]
-            && !self.may_lose(i, successor.sent)
+            && !self.may_lose_sends(i, successor.sent)
         {
             return Lookup::Stutters;
         }

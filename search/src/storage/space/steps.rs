@@ -115,7 +115,7 @@ impl Space {
             let mut after = ids.to_vec();
             self.advance_outboxes(&mut after, node, event)
                 && after == ids
-                && !(self.loses_overflow() && self.may_lose(node, self.sent_id(node, ids[node], event)))
+                && !self.may_lose_sends(node, self.sent_id(node, ids[node], event))
         }
     }
 

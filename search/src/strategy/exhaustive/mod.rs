@@ -108,7 +108,7 @@ pub(crate) struct Remarks {
     /// The same on weaker links.
     pub(crate) would_weaken: bool,
     /// The same for the partial-order reduction.
-    pub(crate) would_order: bool,
+    pub(crate) would_use_persistent_sets: bool,
     /// Whether it has expanded only persistent sets.
     pub(crate) has_persistent_sets: bool,
     /// The links on which it was exhausted, if they are weaker than the system's.
@@ -348,7 +348,7 @@ impl Exhaustive<'_> {
         let remarks = Remarks {
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
-            would_order: is_cut && partial_order::applies(starts, self.settings),
+            would_use_persistent_sets: is_cut && partial_order::applies(starts, self.settings),
             covers_lazy,
             ..searched.remarks
         };
@@ -381,8 +381,8 @@ impl Exhaustive<'_> {
             }
         }
 
-        let has_successor = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
-        if has_successor && bfs.states >= ENDLESS_STATES && pile.is_endless(space) {
+        let has_fallback = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
+        if has_fallback && bfs.states >= ENDLESS_STATES && pile.is_endless(space) {
             return Some(Interruption::Spent(Budget::States));
         }
         (self.is_auto && fills_memory).then_some(Interruption::Spent(Budget::Memory))

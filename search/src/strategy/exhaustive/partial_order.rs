@@ -19,7 +19,7 @@ use crate::storage::failure::IN_MEMORY;
 use crate::storage::space::pile::Pile;
 use crate::strategy::bfs::persistent::Outlook;
 use crate::strategy::bfs::{Bfs, Position};
-use crate::strategy::engine::{self, Ending, Engine, actions, overtime};
+use crate::strategy::engine::{self, Ending, Engine, Found, actions, overtime};
 use crate::strategy::reduce::FIRST_LOOK;
 use crate::strategy::work::{PAIR, Prospect, Rival, Work};
 
@@ -180,6 +180,16 @@ impl Rival for PartialOrder<'_> {
     }
 }
 
+/// The way in which a pass has ended.
+enum PassEnd {
+    Found(Found),
+    Exhausted,
+    /// A node has sent a message that the outlook rules out.
+    Contradicted,
+    /// It has reached a limit, or its queues are endless.
+    Abandoned,
+}
+
 /// The search on its own thread.
 struct Passes<'a> {
     starts: &'a [State],
@@ -207,18 +217,18 @@ impl Passes<'_> {
             self.count += 1;
             let mut bfs = Bfs::new(engine);
             bfs.outlook = Some(outlook);
-            let ending = self.pass(&mut bfs, first_look)?;
-            if let Some(ending @ Ending::Found(_)) = ending {
-                return self.conclude(bfs, ending);
-            }
+            let is_exhausted = match self.pass(&mut bfs, first_look) {
+                PassEnd::Found(found) => return self.conclude(bfs, Ending::Found(found)),
+                PassEnd::Abandoned => return None,
+                PassEnd::Exhausted => true,
+                PassEnd::Contradicted => false,
+            };
 
             self.try_pairs(&mut suspects, &bfs.engine)?;
             outlook = Outlook::of(&bfs.engine.space);
             outlook.suspects.clone_from(&suspects.found);
-            if let Some(ending) =
-                ending.filter(|_| bfs.outlook.as_ref().is_some_and(|used| used.covers(&outlook)))
-            {
-                return self.conclude(bfs, ending);
+            if is_exhausted && bfs.outlook.as_ref().is_some_and(|used| used.covers(&outlook)) {
+                return self.conclude(bfs, Ending::Verdict(Verdict::Exhausted, None));
             }
 
             // A pass is cut short only if it is twice as large as the last, so that the cut ones cost little.
@@ -227,8 +237,8 @@ impl Passes<'_> {
         }
     }
 
-    /// Runs one pass. Returns its finding or its exhaustion, `Some(None)` if it was contradicted on the way, and `None` to give up.
-    fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64) -> Option<Option<Ending>> {
+    /// Runs one pass, and checks its outlook whenever it has doubled from `next_look` states on.
+    fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64) -> PassEnd {
         let starts = self.starts;
         let mut is_contradicted = false;
         let mut goes_on = |bfs: &Bfs<'_>| {
@@ -248,8 +258,10 @@ impl Passes<'_> {
         self.done += bfs.work() - bfs.engine.work(0, 0);
         self.levels.clone_from(&bfs.levels);
         match ending {
-            Ending::Found(_) | Ending::Verdict(Verdict::Exhausted, _) => Some(Some(ending)),
-            Ending::Verdict(..) => is_contradicted.then_some(None),
+            Ending::Found(found) => PassEnd::Found(found),
+            Ending::Verdict(Verdict::Exhausted, _) => PassEnd::Exhausted,
+            Ending::Verdict(..) if is_contradicted => PassEnd::Contradicted,
+            Ending::Verdict(..) => PassEnd::Abandoned,
         }
     }
 

@@ -267,7 +267,7 @@ impl Expander<'_> {
     fn add(&self, ids: &[ComponentId], step: Step, after: &[ComponentId], output: &mut Output) {
         let space = &self.engine.space;
         let Step { state, node, successor, .. } = step;
-        if successor.id == ids[node] && after == ids && !space.may_lose(node, successor.sent) {
+        if successor.id == ids[node] && after == ids && !space.may_lose_sends(node, successor.sent) {
             return;
         }
 

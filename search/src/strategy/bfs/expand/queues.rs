@@ -5,7 +5,7 @@ use framework::testing::Action;
 use super::{Expander, Head, Output, Waiting};
 use crate::storage::space::{Change, ComponentId, Enabled, Lookup, Miss};
 use crate::storage::visited::{StateIndex, shard_of_hash};
-use crate::strategy::bfs::persistent::{Chooser, NodeSet, Outlook};
+use crate::strategy::bfs::persistent::{Chooser, Outlook};
 
 /// The state that is being expanded.
 #[derive(Clone, Copy)]
@@ -108,7 +108,7 @@ impl Expander<'_> {
     ) {
         let movers = moves.iter().map(|it| usize::from(it.event.node));
         let Some(set) = chooser.choose(&self.engine.space, outlook, source.ids, movers) else { return };
-        let is_inside = |it: &Move| NodeSet::contains(&set, it.event.node.into());
+        let is_inside = |it: &Move| set.contains(it.event.node.into());
 
         // The cycle proviso: otherwise the nodes outside the set could be put off forever.
         if moves.iter().any(|it| is_inside(it) && self.leads_deeper(source, it.change, after)) {

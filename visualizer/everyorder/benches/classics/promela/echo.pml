@@ -103,7 +103,3 @@ init {
         }
     }
 }
-
-#ifdef LIVE
-ltl decides { <>[] decided }
-#endif

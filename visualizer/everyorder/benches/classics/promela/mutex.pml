@@ -84,7 +84,3 @@ active [N] proctype member() {
     :: timeout && phase[_pid] == DONE -> break
     od
 }
-
-#ifdef LIVE
-ltl enters { [] (phase[0] == WAITING -> <> (phase[0] == INSIDE)) }
-#endif

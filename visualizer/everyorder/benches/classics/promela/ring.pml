@@ -60,7 +60,3 @@ init {
         }
     }
 }
-
-#ifdef LIVE
-ltl elected { <>[] (leaders == 1) }
-#endif

@@ -104,7 +104,3 @@ active [N] proctype member() {
     :: timeout -> assert(detected)
     od
 }
-
-#ifdef LIVE
-ltl detects { [] (active_nodes == 0 && jobs_in_transit == 0 -> <> detected) }
-#endif

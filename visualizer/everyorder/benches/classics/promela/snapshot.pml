@@ -80,7 +80,3 @@ init {
         }
     }
 }
-
-#ifdef LIVE
-ltl completes { <>[] (complete == N) }
-#endif

@@ -1,7 +1,7 @@
 //! A grow-only set on a ring of replicas, each of which adds one element.
 //!
-//! A replica sends its set to its successor at each change, or periodically. With the bug, it ignores a set that is no larger than
-//! its own. That is a deadlock in the first case, and a livelock in the second.
+//! A replica sends its set to its successor at each change, or periodically. With the bug, it ignores a set unless that is larger
+//! than its own. That is a deadlock in the first case, and a livelock in the second.
 
 use std::time::Duration;
 

@@ -27,7 +27,7 @@ pub(crate) struct Variant {
     pub(crate) periodic: bool,
 }
 
-/// Returns a model with its links, or `None` if there is no such model or variant. The size is the number of peers, or of items in
+/// Returns a model with its links, or `None` for an unknown model or variant. The size is the number of peers, or of items in
 /// the window.
 pub(crate) fn model(name: &str, size: u16, variant: Variant) -> Option<Model> {
     let can_stall = name == "window" || variant.periodic;
