@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use everyorder::search::Conclusion::{Failed, Passed, Undecided};
-use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
+use everyorder::search::Conclusion::{Failed, Passed, Trapped, Undecided};
+use everyorder::{Action, Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
 use serde::{Deserialize, Serialize};
 
 use crate::proofs::concludes;
@@ -200,30 +200,127 @@ fn a_goal_that_is_missed_within_a_capacity_has_its_livelock() {
     concludes(Failed, Check::new(model).links(Links::ReliableFifo).livelock().capacity(2));
 }
 
-/// Counts its ticks up to a limit.
+/// Sends itself two jobs. The first leads to two more, of which the last undoes the work.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Counter(u16);
+struct Worker {
+    is_done: bool,
+}
+
+impl Node for Worker {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        ctx.send(SENDER, 1);
+        ctx.send(SENDER, 2);
+    }
+
+    fn on_message(&mut self, _: Address, job: u8, ctx: &mut Context<u8, ()>) {
+        self.is_done = job == 3;
+        if job == 1 {
+            ctx.send(SENDER, 3);
+            ctx.send(SENDER, 4);
+        }
+    }
+}
+
+#[test]
+fn a_proof_drops_only_repeated_messages() {
+    let is_done = Predicate::for_each("it is done", |_, worker: &Worker| worker.is_done.into());
+    let model = Model::new().node(SENDER, Worker { is_done: false }).eventually_always(is_done);
+    let check = Check::new(model).links(Links::ReliableFifo).strict();
+
+    concludes(Undecided, check.clone().capacity(2));
+    concludes(Failed, check.capacity(3));
+}
+
+/// Sends a message when it is told to, and is busy until its timer fires.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Pager {
+    is_busy: bool,
+}
+
+impl Node for Pager {
+    type Message = ();
+    type Timer = bool;
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), bool>) {}
+
+    fn on_timer(&mut self, is_told: bool, ctx: &mut Context<(), bool>) {
+        self.is_busy = is_told;
+        if is_told {
+            ctx.send(RECEIVER, ());
+            ctx.set_timer(false, Duration::from_millis(10));
+        }
+    }
+}
+
+#[test]
+fn an_optional_action_that_fills_a_switched_off_link_does_not_hide_a_livelock() {
+    let tell = Action::new(true).at([SENDER]).when(|pager: &Pager| !pager.is_busy).optional();
+    let is_idle = Predicate::for_each("it is idle", |_, pager: &Pager| (!pager.is_busy).into());
+    let nodes = [SENDER, RECEIVER]
+        .into_iter()
+        .fold(Model::new(), |model, at| model.node(at, Pager { is_busy: false }));
+    let check = Check::new(nodes.action(tell).eventually_always(is_idle)).configure(|settings| {
+        settings.delivery.link(SENDER, RECEIVER, false);
+    });
+
+    concludes(Failed, check.clone());
+    concludes(Undecided, check.links(Links::ReliableFifo).capacity(2));
+}
+
+/// The ticks of a [`Counter`]. Beside an endless queue, the last is more than 100,000 states deep.
+const TICKS: u16 = 600;
+
+/// Counts its ticks, and answers the caller after the last.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter {
+    ticks: u16,
+    burst: u8,
+}
 
 impl Node for Counter {
     type Message = u8;
     type Timer = ();
 
     fn init(&mut self, ctx: &mut Context<u8, ()>) {
-        if self.0 < 1_000 {
+        if self.ticks < TICKS {
             ctx.set_timer((), Duration::from_millis(10));
+        } else {
+            (0..self.burst).for_each(|_| ctx.send(SENDER, 9));
         }
     }
 
     fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, ()>) {}
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
-        self.0 += 1;
+        self.ticks += 1;
         self.init(ctx);
     }
 }
 
+/// Returns a caller that retries forever, beside a counter.
+fn endless(burst: u8) -> Model {
+    let script = vec![vec![(RECEIVER, 0)]];
+    let caller = Caller { script, cycles: false, ticks: 0, is_done: false };
+    let idle = Counter { ticks: TICKS, burst: 0 };
+    let nodes =
+        Model::new().node(SENDER, caller).node(RECEIVER, idle).node(OTHER, Counter { ticks: 0, burst });
+    nodes.links(Links::ReliableFifo)
+}
+
 #[test]
 fn a_livelock_behind_endless_queues_is_found_although_the_search_stops_early() {
-    let model = call(&[&[(RECEIVER, 0)]], false, false).node(OTHER, Counter(0)).eventually_always(is_done());
-    concludes(Failed, Check::new(model).links(Links::ReliableFifo).auto());
+    // The second burst exceeds the capacity that the first states suggest.
+    for burst in [0, 3] {
+        let model = endless(burst).eventually_always(Predicate::never());
+        concludes(Failed, Check::new(model).auto().strict());
+    }
+}
+
+#[test]
+fn a_trap_behind_endless_queues_is_found_although_the_search_stops_early() {
+    let model = endless(1).goal(is_done().not());
+    concludes(Trapped, Check::new(model).can_finish());
 }

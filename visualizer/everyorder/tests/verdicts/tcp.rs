@@ -20,10 +20,16 @@ fn states(check: Check) -> u64 {
     report.results.stats.states
 }
 
-/// The benchmark compares larger counts of these models with those of Spin.
+/// The general expansion of coupled systems has the same counts.
 #[test]
 fn a_plain_search_counts_every_state() {
-    let counts = [("ring", 10, 31_187), ("mutex", 3, 2_041), ("snapshot", 4, 23_533), ("safra", 3, 4_466)];
+    let counts = [
+        ("ring", 10, 31_187),
+        ("mutex", 3, 2_041),
+        ("snapshot", 4, 23_533),
+        ("safra", 3, 4_466),
+        ("cache", 4, 45_672),
+    ];
     for (name, size, count) in counts {
         assert_eq!(states(check(name, size, Variant::default()).deadlock()), count, "{name}");
     }
@@ -31,15 +37,30 @@ fn a_plain_search_counts_every_state() {
 
 #[test]
 fn symmetry_applies_to_caches_on_reliable_links() {
-    let check = check("cache", 4, Variant::default());
-    assert_eq!(states(check.clone()), 45_672);
-    assert!(states(check.symmetry()) < 45_672 / 20);
+    // TLC counts as many.
+    assert_eq!(states(check("cache", 5, Variant::default()).symmetry()), 10_590);
 }
 
 #[test]
-fn auto_proves_a_large_ring_by_few_orders_and_still_finds_its_bug() {
-    let details = concludes(Passed, check("ring", 24, Variant::default()).deadlock().auto());
-    assert!(details.contains("with partial-order reduction visited 193 states"), "{details}");
+fn each_model_passes_and_has_a_bug_that_is_found() {
+    let sizes =
+        [("ring", 5), ("crdt", 3), ("echo", 4), ("mutex", 2), ("snapshot", 3), ("safra", 3), ("cache", 3)];
+    for (name, size) in sizes {
+        let with = |variant| check(name, size, variant).deadlock().auto();
+        concludes(Passed, with(Variant { live: true, ..Variant::default() }).strict());
+        concludes(Failed, with(Variant { bug: true, ..Variant::default() }));
+    }
+    concludes(Failed, check("window", 2, Variant { bug: true, ..Variant::default() }).auto());
+}
+
+#[test]
+fn auto_proves_a_large_ring_by_one_order_and_still_finds_its_bug() {
+    let report = check("ring", 24, Variant::default()).deadlock().auto().run();
+    assert_eq!(report.conclusion(), Passed, "{report}");
+
+    // Each node has one sender, so a single execution is enough.
+    let stats = &report.results.stats;
+    assert_eq!(stats.states, u64::from(stats.depth) + 1);
 
     concludes(Failed, check("ring", 24, Variant { bug: true, ..Variant::default() }).deadlock().auto());
 }
