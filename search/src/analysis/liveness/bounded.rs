@@ -44,6 +44,9 @@ pub(super) fn look_deeper(
 ///
 /// Such links have all runs within the capacity, and retries cannot halt them. So what holds for all their runs is proved. That a goal stays
 /// reachable is not, since the way there might need a drop.
+///
+/// Dropping a retry leaves the nodes as if it had not been sent. If a drop brings them into states that they never have within the
+/// capacity, the copy mattered, and the runs that avoid the halt are not the system's own. Then nothing is proved.
 pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
     let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
     let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));
@@ -64,6 +67,9 @@ pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>,
     let capacity = config.capacity.map(|capacity| Capacity { overflow: Overflow::Merges, ..capacity });
     let questions = Questions { stuck, properties: &properties, ..questions };
     let (_, again) = check_graph(starts, &Config { capacity, ..config.clone() }, questions);
+    if !again.combinations.is_subset(&answers.combinations) {
+        return;
+    }
 
     let holds = |answer: &Answer| matches!(answer, Answer::Holds);
     if let Some(answer) = again.deadlock.filter(holds) {

@@ -2,10 +2,13 @@
 //!
 //! A step that would overfill a link stays possible, and so waits for its turn. A fair cycle within the capacity is then a fair run on
 //! unbounded links, and a real counterexample. But the absence of such a cycle means nothing if no run can be fair: the capacity may have
-//! brought the system to a halt. So a property is proved only if every state that still waits for its goal can reach it, or a fair
-//! component, within the capacity, and if no step waits for a link that never delivers again.
+//! brought the system to a halt. So a property is proved only if every state can reach a fair component within the capacity, and if no
+//! step waits for a link that never delivers again. If the property only asks that a goal is reached once, the later states do not matter.
+
+use ahash::AHashSet;
 
 use super::components::Components;
+use super::fairness::Excluded;
 use super::graph::{Graph, NONE, Status};
 use crate::model::state::State;
 
@@ -15,8 +18,25 @@ impl Graph<'_> {
         self.certain(state).map(|edge| edge.to).find(|to| self.is(*to, Status::Overfull))
     }
 
+    /// Returns an overfull state that keeps some state of the whole graph from continuing fairly.
+    pub(super) fn halted(&mut self) -> Option<u32> {
+        if !self.status.contains(&Status::Overfull) {
+            return None;
+        }
+
+        let all = vec![true; self.status.len()];
+        let fair = self.fair_components(&all, Excluded::Possible);
+        self.blocked(&all, Some(&fair))
+    }
+
+    /// Returns the hash of each combination of node states within the capacity.
+    pub(super) fn combinations(&self) -> AHashSet<u64> {
+        let inside = self.states().filter(|state| !self.is_outside(*state));
+        inside.map(|state| self.space().hash_of_nodes(self.ids(state))).collect()
+    }
+
     /// Returns an overfull state whose step sends more than even an empty link holds, so that it never has its turn.
-    pub(super) fn never_fitting(&self) -> Option<u32> {
+    fn never_fitting(&self) -> Option<u32> {
         let space = self.space();
         space.capacity.filter(|capacity| space.longest_burst > capacity.messages.into())?;
         let overfull = self.states().filter(|state| self.is(*state, Status::Overfull));
@@ -44,7 +64,7 @@ impl Graph<'_> {
     }
 
     /// Returns the [dead end](Self::dead_end) of the first selected state that has one.
-    pub(super) fn waits_forever(&self, is_selected: impl Fn(u32) -> bool) -> Option<u32> {
+    fn waits_forever(&self, is_selected: impl Fn(u32) -> bool) -> Option<u32> {
         self.space().capacity?;
         let mut expanded =
             self.states().filter(|state| self.is(*state, Status::Expanded) && is_selected(*state));

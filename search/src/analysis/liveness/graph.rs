@@ -228,7 +228,9 @@ impl<'s> Graph<'s> {
 
         // A prune or an assumption may bound them.
         let engine = &self.stepper.engine;
-        let is_bounded = engine.properties.has_read_network.load(Ordering::Relaxed);
+        let mut cuts = engine.pruned.iter().enumerate().filter(|(prune, _)| Some(*prune) != self.done);
+        let is_bounded =
+            engine.properties.has_read_network.load(Ordering::Relaxed) || cuts.any(|(_, states)| *states > 0);
         let is_endless = !is_bounded && Pile::of_outboxes(&engine.space).is_endless(&engine.space);
         self.has_stopped_early = is_endless;
         is_endless.then_some(Verdict::BudgetSpent(Budget::States))

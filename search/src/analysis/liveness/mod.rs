@@ -15,6 +15,7 @@ mod round;
 mod steps;
 pub(crate) mod trap;
 
+use ahash::AHashSet;
 use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{Predicate, View};
@@ -134,6 +135,8 @@ pub(crate) struct Answers {
     /// The message that had piled up when a limit was reached.
     pub(crate) pile: Option<Piled>,
     has_stopped_early: bool,
+    /// On links with a capacity, the hash of each combination of node states.
+    combinations: AHashSet<u64>,
 }
 
 /// Answers some questions. The results have the first counterexample, or else say how far the exploration got. Invariants, monitors
@@ -207,6 +210,9 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
     answers.actions = ActionUse::of_tables(&starts[0], graph.space());
     answers.expanded = graph.states().take_while(|state| !graph.is(*state, Status::Open)).count() as u64;
     answers.has_stopped_early = graph.has_stopped_early;
+    if config.capacity.is_some() {
+        answers.combinations = graph.combinations();
+    }
     if matches!(graph.verdict, Verdict::BudgetSpent(_)) {
         answers.pile = Pile::of_outboxes(graph.space()).describe(graph.space());
     }
@@ -303,7 +309,7 @@ impl Checker<'_> {
                     || is_certain && self.graph.states().any(|state| is_unknown(state, &finishes))
             });
             let blocked = self.graph.blocked(&Vec::from_iter(finishes.iter().map(|it| !it)), None);
-            match blocked.or_else(|| self.graph.waits_forever(|_| true)).filter(|_| is_certain) {
+            match blocked.or_else(|| self.graph.halted()).filter(|_| is_certain) {
                 Some(state) => (Answer::Full(self.graph.blockage(self.starts, state)), skips_a_node),
                 None => (Answer::Finish(answer), skips_a_node),
             }
@@ -352,7 +358,7 @@ impl Checker<'_> {
 
     fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
         let mut held_up = None;
-        let mut blocked = self.graph.never_fitting().or_else(|| self.graph.waits_forever(|_| true));
+        let mut blocked = self.graph.halted();
         for state in self.graph.states() {
             let graph = &self.graph;
             let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
@@ -440,7 +446,10 @@ impl Checker<'_> {
                 return Answer::Prevented(graph.prevention(self.starts, state));
             }
         }
-        if let Some(state) = graph.blocked(within, Some(&fair)) {
+        // A halt in a state that satisfies the goal hides the later triggers.
+        let is_recurring = matches!(property, Liveness::LeadsTo(..));
+        let blocked = graph.blocked(within, Some(&fair));
+        if let Some(state) = blocked.or_else(|| is_recurring.then(|| graph.halted()).flatten()) {
             return Answer::Full(graph.blockage(self.starts, state));
         }
         let having =

@@ -523,6 +523,11 @@ impl Space {
         sum
     }
 
+    /// Returns the hash of the nodes of a state. On links that consume messages, that leaves out those in flight.
+    pub(crate) fn hash_of_nodes(&self, ids: &[ComponentId]) -> u64 {
+        self.hash_of(ids).wrapping_sub(self.rest_hash(ids))
+    }
+
     /// Returns [`hash_of`](Self::hash_of) as a function for many states.
     pub(crate) fn hasher(&self) -> impl Fn(&[ComponentId]) -> u64 {
         let hashes: Vec<&[u64]> = self.nodes.iter().map(|node| node.components.hashes()).collect();

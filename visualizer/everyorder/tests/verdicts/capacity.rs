@@ -324,3 +324,127 @@ fn a_trap_behind_endless_queues_is_found_although_the_search_stops_early() {
     let model = endless(1).goal(is_done().not());
     concludes(Trapped, Check::new(model).can_finish());
 }
+
+/// Queues two jobs on its link to itself, and two more during the first. That needs room for three.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Batch {
+    jobs: [u8; 4],
+    done: u8,
+}
+
+impl Node for Batch {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        self.jobs[..2].iter().for_each(|job| ctx.send(SENDER, *job));
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, ctx: &mut Context<u8, ()>) {
+        self.done += 1;
+        match self.done {
+            1 => self.jobs[2..].iter().for_each(|job| ctx.send(SENDER, *job)),
+            4 => ctx.send(OTHER, 0),
+            _ => {}
+        }
+    }
+}
+
+/// Flips a bit on each tick, until a message stops it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Ticker(bool);
+
+impl Node for Ticker {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        ctx.set_timer((), Duration::from_millis(10));
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, ctx: &mut Context<u8, ()>) {
+        ctx.cancel_timer(());
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        self.0 = !self.0;
+        self.init(ctx);
+    }
+}
+
+fn work(jobs: [u8; 4]) -> Model {
+    Model::new().node(SENDER, Batch { jobs, done: 0 }).node(OTHER, Ticker(false)).links(Links::ReliableFifo)
+}
+
+fn has_done(jobs: u8) -> Predicate {
+    Predicate::for_each("has done its jobs", move |_, it: &Batch| (it.done == jobs).into())
+}
+
+#[test]
+fn a_halt_is_noticed_while_the_goal_holds_and_beside_a_running_timer() {
+    let model = || work([1, 2, 3, 4]);
+    let checks = [
+        (Failed, Check::new(model().leads_to(Predicate::always(), has_done(0)))),
+        (Trapped, Check::new(model().goal(has_done(0))).can_finish()),
+        (Failed, Check::new(model().ends_when(has_done(0))).deadlock()),
+    ];
+
+    for (conclusion, check) in checks {
+        concludes(conclusion, check.clone().capacity(3).strict());
+        concludes(Undecided, check.capacity(2).strict());
+    }
+}
+
+#[test]
+fn equal_messages_that_are_no_retries_prove_nothing_by_being_dropped() {
+    let has_two = Predicate::for_each("two have arrived", |_, it: &Receiver| (it.0 == 2).into());
+    let checks = [
+        Check::new(work([0; 4]).eventually_always(has_done(3))),
+        Check::new(work([0; 4]).ends_when(has_done(3))).deadlock(),
+        Check::new(transfer(3).eventually_always(has_two)),
+    ];
+
+    for check in checks {
+        concludes(Failed, check.clone().capacity(3).strict());
+        concludes(Undecided, check.capacity(2).strict());
+    }
+}
+
+/// Counts modulo 8: the ticks on which it sends, or else the messages that it gets.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Wheel(u8);
+
+impl Node for Wheel {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        if ctx.address() == SENDER {
+            ctx.set_timer((), Duration::from_millis(10));
+        }
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, ()>) {
+        self.0 = (self.0 + 1) % 8;
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        self.0 = (self.0 + 1) % 8;
+        ctx.send(RECEIVER, 0);
+        self.init(ctx);
+    }
+}
+
+#[test]
+fn queues_that_an_assumption_on_nodes_bounds_are_searched_to_the_end() {
+    let keeps_up = Predicate::holds("the receiver keeps up", |view| {
+        let count = |address| view.node::<Wheel>(address).unwrap().0;
+        (count(SENDER) + 8 - count(RECEIVER)) % 8 <= 6
+    });
+    let has_counted = Predicate::for_each("has counted", |_, it: &Counter| (it.ticks == TICKS).into());
+    let wheels = Model::new().node(SENDER, Wheel(0)).node(RECEIVER, Wheel(0)).links(Links::ReliableFifo);
+    let counter = |left| Counter { ticks: TICKS - left, burst: 0 };
+    let model = wheels.node(OTHER, counter(60)).node(Address::server(4), counter(60));
+
+    concludes(Passed, Check::new(model.assume(keeps_up).goal(has_counted)).can_finish());
+}
