@@ -46,7 +46,8 @@ pub(super) fn look_deeper(
 /// reachable is not, since the way there might need a drop.
 ///
 /// Dropping a retry leaves the nodes as if it had not been sent. If a drop brings them into states that they never have within the
-/// capacity, the copy mattered, and the runs that avoid the halt are not the system's own. Then nothing is proved.
+/// capacity, the copy mattered, and the runs that avoid the halt are not the system's own. Then nothing is proved. Nor is it if
+/// no run at all fits without a drop.
 pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
     let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
     let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));
@@ -54,7 +55,7 @@ pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>,
     let open =
         all.filter(|(it, property)| is_full(&it.answer) && !matches!(property, Liveness::CanFinish(_)));
     let (open, properties): (Vec<_>, Vec<_>) = open.map(|(it, property)| (it, property.clone())).unzip();
-    if stuck.is_none() && open.is_empty() {
+    if stuck.is_none() && open.is_empty() || answers.are_all_halted {
         return;
     }
 

@@ -29,6 +29,13 @@ impl Graph<'_> {
         self.blocked(&all, Some(&fair))
     }
 
+    /// Returns whether some run within the capacity is fair, or reaches a goal at which the search ends.
+    pub(super) fn has_complete_run(&mut self) -> bool {
+        let all = vec![true; self.status.len()];
+        self.status.contains(&Status::Done)
+            || self.fair_components(&all, Excluded::Possible).iter().any(|component| *component != NONE)
+    }
+
     /// Returns the hash of each combination of node states within the capacity.
     pub(super) fn combinations(&self) -> AHashSet<u64> {
         let inside = self.states().filter(|state| !self.is_outside(*state));

@@ -137,6 +137,8 @@ pub(crate) struct Answers {
     has_stopped_early: bool,
     /// On links with a capacity, the hash of each combination of node states.
     combinations: AHashSet<u64>,
+    /// Whether the capacity keeps every run from continuing fairly.
+    are_all_halted: bool,
 }
 
 /// Answers some questions. The results have the first counterexample, or else say how far the exploration got. Invariants, monitors
@@ -212,6 +214,7 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
     answers.has_stopped_early = graph.has_stopped_early;
     if config.capacity.is_some() {
         answers.combinations = graph.combinations();
+        answers.are_all_halted = graph.status.contains(&Status::Overfull) && !graph.has_complete_run();
     }
     if matches!(graph.verdict, Verdict::BudgetSpent(_)) {
         answers.pile = Pile::of_outboxes(graph.space()).describe(graph.space());

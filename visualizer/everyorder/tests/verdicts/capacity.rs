@@ -410,6 +410,39 @@ fn equal_messages_that_are_no_retries_prove_nothing_by_being_dropped() {
     }
 }
 
+/// Flips a bit for one job, and for two equal ones that need room for three. Both values occur before the link is full.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Toggle(bool);
+
+impl Node for Toggle {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        ctx.send(SENDER, 0);
+        ctx.send(SENDER, 1);
+    }
+
+    fn on_message(&mut self, _: Address, job: u8, ctx: &mut Context<u8, ()>) {
+        self.0 ^= job == 0 || job == 3;
+        match job {
+            0 => ctx.send(SENDER, 2),
+            1 => (0..2).for_each(|_| ctx.send(SENDER, 3)),
+            _ => {}
+        }
+    }
+}
+
+#[test]
+fn nothing_is_proved_if_every_run_needs_a_drop() {
+    let is_off = Predicate::for_each("is off", |_, it: &Toggle| (!it.0).into());
+    let model = Model::new().node(SENDER, Toggle(false)).links(Links::ReliableFifo);
+    let check = Check::new(model.eventually_always(is_off)).strict();
+
+    concludes(Failed, check.clone().capacity(3));
+    concludes(Undecided, check.capacity(2));
+}
+
 /// Counts modulo 8: the ticks on which it sends, or else the messages that it gets.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Wheel(u8);
