@@ -84,9 +84,13 @@ mod encoding;
 pub mod linearizability;
 pub mod model;
 mod node;
+#[doc(hidden)]
+pub mod order;
 mod part;
 mod payload;
 mod renaming;
+#[doc(hidden)]
+pub mod sorted;
 pub mod testing;
 mod timer;
 mod value;

@@ -4,7 +4,7 @@
 //! encoded; the bytes are decoded again, and each address is replaced as it is read. So maps and sets are in their order
 //! afterwards, as if they had always had these addresses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::address::{self, Address};
 use crate::encoding::{DecodeError, EncodeError};
@@ -12,6 +12,7 @@ use crate::model::any_node::AnyNode;
 use crate::model::local::Local;
 use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::payload::Payload;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::value::Value;
 
 /// Several ways to exchange the addresses of a system.
@@ -23,7 +24,7 @@ pub struct Renamings {
     /// For each way the new address of every address that changes.
     ways: Vec<BTreeMap<Address, Address>>,
     /// The fields whose lists are sorted by address at first.
-    sorted: BTreeSet<Field>,
+    sorted: SortedSet<Field>,
 }
 
 /// A field: the name of a struct or variant, and the name in it.
@@ -43,7 +44,7 @@ impl Renamings {
         ways: Vec<BTreeMap<Address, Address>>,
         nodes: impl IntoIterator<Item = &'a dyn AnyNode>,
     ) -> Self {
-        let (mut sorted, mut unsorted) = (BTreeSet::new(), BTreeSet::new());
+        let (mut sorted, mut unsorted) = (SortedSet::new(), SortedSet::new());
         for node in nodes {
             for_each_list(&node.value(), None, &mut |field, addresses| {
                 if addresses.len() > 1 {
@@ -53,7 +54,7 @@ impl Renamings {
                 }
             });
         }
-        Self { ways, sorted: &sorted - &unsorted }
+        Self { ways, sorted: sorted.difference(&unsorted).cloned().collect() }
     }
 
     /// A message, timer or durable state in each way.
@@ -98,7 +99,7 @@ impl Renamings {
                 Some(replacements) => address::replacing(replacements, || local.node.rebuild(&bytes)),
             });
         let parts = nodes.zip(timers).zip(durable).zip(places);
-        let mut known: BTreeMap<Payload, Vec<Payload>> = BTreeMap::new();
+        let mut known: SortedMap<Payload, Vec<Payload>> = SortedMap::new();
         let mut images = Vec::with_capacity(places.len());
         for (way, (((node, timers), durable), place)) in parts.enumerate() {
             let mut image = place.replaced(node?, timers, durable, local.up);
@@ -126,8 +127,8 @@ impl Renamings {
                 match place {
                     Place::Single(address) => replacements.push((*address, new(address))),
                     Place::InOrder(addresses) => {
-                        let old_order: BTreeSet<Address> = addresses.iter().copied().collect();
-                        let new_order: BTreeSet<Address> = addresses.iter().map(new).collect();
+                        let old_order: SortedSet<Address> = addresses.iter().copied().collect();
+                        let new_order: SortedSet<Address> = addresses.iter().map(new).collect();
                         let by_rank: BTreeMap<Address, Address> =
                             old_order.into_iter().zip(new_order).collect();
                         replacements.extend(addresses.iter().map(|address| (*address, by_rank[address])));
@@ -141,7 +142,7 @@ impl Renamings {
 
     fn collect(&self, value: &Value, field: Option<FieldRef<'_>>, places: &mut Vec<Place>) {
         if let (Some((name, field)), Some(addresses)) = (field, addresses_of(value)) {
-            let all_differ = addresses.iter().collect::<BTreeSet<_>>().len() == addresses.len();
+            let all_differ = addresses.iter().collect::<SortedSet<_>>().len() == addresses.len();
             if all_differ && self.sorted.contains(&(name.to_owned(), field.to_owned())) {
                 places.push(Place::InOrder(addresses));
                 return;

@@ -1,10 +1,10 @@
 //! The configuration of the engine. Every entry point converts the public [`Settings`] into one.
 
-use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use framework::Address;
+use framework::sorted::SortedSet;
 use framework::testing::{Outcome, Predicate, StepPredicate, Tracker, View, guard};
 
 use crate::model::deadlock::PartialEnds;
@@ -60,7 +60,7 @@ impl Config {
             settings.step_invariants.iter_mut().for_each(|it| *it = restricted_step(it, assumption));
             settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, assumption, false));
         }
-        let choosing: BTreeSet<Address> = starts.iter().flat_map(State::initializing).collect();
+        let choosing: SortedSet<Address> = starts.iter().flat_map(State::initializing).collect();
         if !choosing.is_empty() {
             let started = Predicate::holds("every `init` has ended", move |view| {
                 !choosing.iter().any(|node| view.is_initializing(*node))

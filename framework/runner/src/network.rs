@@ -1,10 +1,10 @@
 //! The network of a run: decides which messages arrive, when and how often, and which nodes' timers fire.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 use framework::Address;
+use framework::sorted::SortedMap;
 use framework::testing::{Delivery, Links};
 use serde::{Deserialize, Serialize};
 
@@ -61,15 +61,15 @@ impl fmt::Debug for Scope {
 /// One setting, for the network and for parts of it.
 #[derive(Clone, Debug, PartialEq)]
 struct Scoped<T> {
-    links: BTreeMap<(Address, Address), T>,
-    senders: BTreeMap<Address, T>,
-    receivers: BTreeMap<Address, T>,
+    links: SortedMap<(Address, Address), T>,
+    senders: SortedMap<Address, T>,
+    receivers: SortedMap<Address, T>,
     network: T,
 }
 
 impl<T: Copy> Scoped<T> {
     fn new(network: T) -> Self {
-        Self { links: BTreeMap::new(), senders: BTreeMap::new(), receivers: BTreeMap::new(), network }
+        Self { links: SortedMap::new(), senders: SortedMap::new(), receivers: SortedMap::new(), network }
     }
 
     fn set(&mut self, scope: Scope, value: T) {
@@ -319,7 +319,7 @@ impl Network {
         let (alone, others): (Vec<Address>, Vec<Address>) = nodes.iter().partition(|node| {
             blocked.iter().filter(|(from, to)| from == *node || to == *node).count() == 2 * (nodes.len() - 1)
         });
-        let mut senders: BTreeMap<String, Vec<Address>> = BTreeMap::new();
+        let mut senders: SortedMap<String, Vec<Address>> = SortedMap::new();
         for links in self.blocked(&others).chunk_by(|a, b| a.0 == b.0) {
             senders.entry(names(links.iter().map(|(_, to)| to))).or_default().push(links[0].0);
         }

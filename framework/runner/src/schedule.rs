@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use framework::Address;
+use framework::order;
 use serde::{Deserialize, Serialize};
 
 use crate::chance::Rate;
@@ -268,7 +269,7 @@ impl Schedule {
 impl FromIterator<(Duration, Action)> for Schedule {
     fn from_iter<I: IntoIterator<Item = (Duration, Action)>>(actions: I) -> Self {
         let mut entries: Vec<(Duration, Action)> = actions.into_iter().collect();
-        entries.sort_by_key(|(at, _)| *at);
+        order::sort_by_key(&mut entries, |(at, _)| *at);
         Self { entries }
     }
 }

@@ -1,9 +1,10 @@
 //! Counts messages and bytes, by sender, receiver and kind.
 
-use std::collections::BTreeMap;
 use std::ops::{AddAssign, SubAssign};
 
 use framework::Address;
+use framework::order;
+use framework::sorted::SortedMap;
 use framework::testing::Envelope;
 
 /// Numbers of messages, by their fate.
@@ -47,7 +48,7 @@ impl SubAssign for Count {
 /// Source: DSLabs `RunState.numMessagesSentTo` and `numMessagesSent`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    slots: BTreeMap<(Address, Address), Vec<(String, Slot)>>,
+    slots: SortedMap<(Address, Address), Vec<(String, Slot)>>,
     counts: Vec<Count>,
 }
 
@@ -112,7 +113,7 @@ impl Traffic {
 
     /// The other nodes, each with the messages of `node` to it and its messages to `node`.
     pub(crate) fn of(&self, node: Address) -> Vec<(Address, Count, Count)> {
-        let mut others: BTreeMap<Address, (Count, Count)> = BTreeMap::new();
+        let mut others: SortedMap<Address, (Count, Count)> = SortedMap::new();
         for ((from, to), kinds) in self.slots.iter().filter(|((from, to), _)| from != to) {
             let counts = kinds.iter().map(|(_, slot)| self.counts[slot.0]);
             if *from == node {
@@ -140,7 +141,7 @@ impl Traffic {
     pub fn entries(&self) -> impl Iterator<Item = (Address, Address, &str, Count)> {
         self.slots.iter().flat_map(|((from, to), kinds)| {
             let mut kinds: Vec<_> = kinds.iter().collect();
-            kinds.sort_by(|a, b| a.0.cmp(&b.0));
+            order::sort_by(&mut kinds, |a, b| a.0.cmp(&b.0));
             kinds.into_iter().map(|(kind, slot)| (*from, *to, kind.as_str(), self.counts[slot.0]))
         })
     }

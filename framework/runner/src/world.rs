@@ -1,11 +1,11 @@
 //! A running system and its record. The two modes drive it.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use framework::model::Input;
+use framework::sorted::SortedMap;
 use framework::testing::guard;
 use framework::testing::{
     AnyNode, Envelope, Event, HandlerFault, Links, Local, Locals, Outcome, Payload, PendingTimer, Step,
@@ -59,14 +59,14 @@ pub(crate) struct World {
     /// The number of actions of the schedule that were taken.
     taken: usize,
     /// The number of messages that were sent on each link.
-    sent_on: BTreeMap<(usize, Address), u64>,
+    sent_on: SortedMap<(usize, Address), u64>,
     links: Links,
     queues: Queues,
     undelivered: Undelivered,
     /// The arrivals on reliable links that wait for their link or their receiver.
     blocked: Vec<(Envelope, Slot)>,
     /// The number of times that each action with a shared budget has happened. The locals cannot tell while handlers run.
-    spent: BTreeMap<Payload, u32>,
+    spent: SortedMap<Payload, u32>,
     pub(crate) traffic: Traffic,
     pub(crate) operations: Operations,
     record: Record,
@@ -141,12 +141,12 @@ impl World {
             now: 0,
             schedule: settings.schedule.clone(),
             taken: 0,
-            sent_on: BTreeMap::new(),
+            sent_on: SortedMap::new(),
             links: system.links(),
             queues: Queues::default(),
             undelivered: Undelivered::default(),
             blocked: Vec::new(),
-            spent: BTreeMap::new(),
+            spent: SortedMap::new(),
             traffic: Traffic::default(),
             operations: Operations::default(),
             record,

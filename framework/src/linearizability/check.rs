@@ -9,6 +9,7 @@ use crate::linearizability::history::{End, History};
 use crate::linearizability::object::Object;
 use crate::linearizability::search::{Found, Op, Task};
 use crate::linearizability::specification::Specification;
+use crate::sorted::SortedMap;
 
 /// The number of commands that a check executes at most by default: about a second.
 pub const STEPS_MAX: u64 = 1_000_000;
@@ -153,7 +154,7 @@ pub(crate) fn ops<S: Specification>(
     history: &History<S::Command, S::Response>,
     indices: &[usize],
 ) -> Result<Vec<Op>, EncodeError> {
-    let mut clients: BTreeMap<Address, usize> = BTreeMap::new();
+    let mut clients: SortedMap<Address, usize> = SortedMap::new();
     let mut ops = Vec::with_capacity(indices.len());
     for i in indices {
         let operation = &history.operations()[*i];

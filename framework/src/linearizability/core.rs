@@ -4,6 +4,7 @@ use crate::encoding::EncodeError;
 use crate::linearizability::object::Object;
 use crate::linearizability::search::{Found, Op, Task};
 use crate::linearizability::specification::Specification;
+use crate::order;
 
 /// The number of steps for one question while a core is looked for. A question that takes more counts as not answered,
 /// and the operation in question stays.
@@ -40,7 +41,7 @@ impl<'o, 's, S: Specification> Core<'o, 's, S> {
     /// The operations of the core, in the order of their returns, followed by those that never returned.
     pub(crate) fn operations(&self) -> Vec<usize> {
         let mut fixed: Vec<usize> = (0..self.ops.len()).filter(|i| self.fixed[*i]).collect();
-        fixed.sort_by_key(|i| (self.ops[*i].returned, *i));
+        order::sort_by_key(&mut fixed, |i| (self.ops[*i].returned, *i));
         fixed
     }
 

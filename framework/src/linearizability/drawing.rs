@@ -1,10 +1,11 @@
 //! Draws operations as intervals in plain text, one lane a client.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use crate::address::Address;
 use crate::linearizability::history::{End, Operation};
+use crate::sorted::SortedMap;
 
 /// The default width of a drawing, in characters.
 pub const COLUMNS: usize = 100;
@@ -102,7 +103,7 @@ impl Moments {
         for time in times {
             moments.times.push((moments.count, time));
             // Several events of one client at one time need separate moments, in the client's order.
-            let mut used: BTreeMap<Address, usize> = BTreeMap::new();
+            let mut used: SortedMap<Address, usize> = SortedMap::new();
             for (i, (_, operation)) in operations.iter().enumerate() {
                 let mut next = || {
                     let used = used.entry(operation.client).or_insert(0);
@@ -132,7 +133,7 @@ fn band<C, R>(
     pen: &Pen,
 ) {
     let columns = (shown.end - shown.start) * width + 1;
-    let mut lanes: BTreeMap<Address, Vec<char>> = BTreeMap::new();
+    let mut lanes: SortedMap<Address, Vec<char>> = SortedMap::new();
     for ((number, operation), (invoked, end)) in operations.iter().zip(&moments.intervals) {
         if *invoked >= shown.end || end.is_some_and(|end| end < shown.start) {
             continue;

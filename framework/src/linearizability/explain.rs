@@ -1,6 +1,6 @@
 //! Explains why a history is not consistent: the operations that conflict, in words and in a drawing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::address::Address;
@@ -13,6 +13,8 @@ use crate::linearizability::object::Object;
 use crate::linearizability::residual::Residual;
 use crate::linearizability::search::{Found, Op, Task};
 use crate::linearizability::specification::Specification;
+use crate::order;
+use crate::sorted::{SortedMap, SortedSet};
 
 /// A text that `Debug` prints as it is.
 #[derive(Clone)]
@@ -301,7 +303,7 @@ impl Conflict {
             Facts { history, places: &places, core: &ops, last, real_time, is_minimal: core.is_minimal() };
         let sentence = facts.sentence(order, possible);
         let mut core_places: Vec<usize> = ops.iter().map(|op| places[*op]).collect();
-        core_places.sort_unstable();
+        order::sort(&mut core_places);
         Ok(Explanation {
             consistency,
             part: self.part,
@@ -321,7 +323,7 @@ impl Conflict {
         object: &mut Object<'_, S>,
         history: &History<S::Command, S::Response>,
     ) -> Option<Vec<String>> {
-        let mut events: BTreeMap<u64, Vec<(usize, bool)>> = BTreeMap::new();
+        let mut events: SortedMap<u64, Vec<(usize, bool)>> = SortedMap::new();
         for (i, op) in self.ops.iter().enumerate() {
             events.entry(op.invoked).or_default().push((i, false));
             let end = match history.operations()[self.places[i]].end {
@@ -333,13 +335,13 @@ impl Conflict {
             }
         }
         let client = |i: usize| history.operations()[self.places[i]].client;
-        let mut waiting: BTreeSet<Address> = BTreeSet::new();
+        let mut waiting: SortedSet<Address> = SortedSet::new();
         let mut in_order = Vec::new();
         for mut events in events.into_values() {
-            events.sort_unstable();
+            order::sort(&mut events);
             if events.iter().any(|(i, _)| client(*i) != client(events[0].0)) {
                 // Events of different clients at one time are concurrent, so all invocations come first.
-                events.sort_by_key(|(_, ends)| *ends);
+                order::sort_by_key(&mut events, |(_, ends)| *ends);
             }
             for (i, ends) in events {
                 let can_be = if ends { waiting.remove(&client(i)) } else { waiting.insert(client(i)) };
@@ -440,7 +442,7 @@ impl<C: fmt::Debug, R: fmt::Debug> Facts<'_, C, R> {
         let possible = match possible {
             Some(possible) if possible.len() == 1 => format!("; only {} was possible", possible[0]),
             Some(mut possible) if possible.len() <= 4 => {
-                possible.sort();
+                order::sort(&mut possible);
                 format!("; only {} were possible", possible.join(" or "))
             }
             _ => String::new(),

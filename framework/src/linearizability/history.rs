@@ -1,11 +1,12 @@
 //! A record of operations: clients, commands, responses and times.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::address::Address;
+use crate::order;
+use crate::sorted::SortedMap;
 
 /// The end of an operation, as its client saw it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -140,7 +141,7 @@ pub struct History<C, R> {
     // Invariant: sorted by `invoked_at`; no client has two operations at once.
     operations: Vec<Operation<C, R>>,
     /// The waiting operation of each client.
-    waiting: BTreeMap<Address, usize>,
+    waiting: SortedMap<Address, usize>,
     /// The time of the last record.
     last: u64,
 }
@@ -154,7 +155,7 @@ impl<C, R> Default for History<C, R> {
 impl<C, R> History<C, R> {
     /// An empty history.
     pub fn new() -> Self {
-        Self { operations: Vec::new(), waiting: BTreeMap::new(), last: 0 }
+        Self { operations: Vec::new(), waiting: SortedMap::new(), last: 0 }
     }
 
     /// The operations in the order in which they were invoked.
@@ -269,8 +270,8 @@ impl<C: fmt::Debug, R> History<C, R> {
     ///
     /// When an operation ends before it begins, or a client begins one before its last has ended.
     pub fn from_operations(mut operations: Vec<Operation<C, R>>) -> Result<Self, HistoryError> {
-        let mut waiting: BTreeMap<Address, usize> = BTreeMap::new();
-        let mut previous: BTreeMap<Address, usize> = BTreeMap::new();
+        let mut waiting: SortedMap<Address, usize> = SortedMap::new();
+        let mut previous: SortedMap<Address, usize> = SortedMap::new();
         let mut last = 0;
         // The sort is stable, so operations that a client begins at one time stay in their order. The loop below finds
         // one that begins before the one ahead of it in the list.
@@ -294,7 +295,7 @@ impl<C: fmt::Debug, R> History<C, R> {
             }
             last = last.max(at).max(operation.ended_at().unwrap_or(0));
         }
-        operations.sort_by_key(|operation| operation.invoked_at);
+        order::sort_by_key(&mut operations, |operation| operation.invoked_at);
         for (i, operation) in operations.iter().enumerate() {
             if operation.ended_at().is_none() {
                 waiting.insert(operation.client, i);

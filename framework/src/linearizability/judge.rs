@@ -1,6 +1,5 @@
 //! The judgement of a history in the form in which a predicate gives it.
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use crate::address::Address;
@@ -8,6 +7,7 @@ use crate::linearizability::check::{Consistency, STEPS_MAX, Verdict, check};
 use crate::linearizability::explain::{Explanation, explain};
 use crate::linearizability::history::History;
 use crate::linearizability::specification::Specification;
+use crate::sorted::SortedMap;
 use crate::testing::predicate::Outcome;
 
 /// Whether some order explains the history. If not, the outcome has the reason, and blames the results that conflict.
@@ -44,7 +44,7 @@ pub fn judge<S: Specification>(
 fn outcome<C: Debug, R: Debug>(history: &History<C, R>, explanation: &Explanation) -> Outcome {
     let results = explanation.results();
     let mut outcome = Outcome::fails(explanation.sentence());
-    let mut places: BTreeMap<Address, usize> = BTreeMap::new();
+    let mut places: SortedMap<Address, usize> = SortedMap::new();
     for (i, operation) in history.operations().iter().enumerate() {
         let place = places.entry(operation.client).or_insert(0);
         if results.contains(&i) {

@@ -15,6 +15,7 @@ use crate::linearizability::specification::Specification;
 use crate::linearizability::worker_step::{Action, WorkerStep, command, response};
 use crate::linearizability::written::{self, Change, Changed, Parts};
 use crate::node::Data;
+use crate::order;
 use crate::testing::history::AnyHistory;
 use crate::testing::predicate::Outcome;
 use crate::testing::workload::AnyWorker;
@@ -391,7 +392,7 @@ impl<S: Specification> Linearizable<S> {
 const LISTED_MAX: usize = 4;
 
 fn reason<C: Data, R: Data>(client: Address, command: &C, response: &R, mut possible: Vec<String>) -> String {
-    possible.sort();
+    order::sort(&mut possible);
     let count = possible.len();
     let listed = if count > LISTED_MAX {
         possible.truncate(LISTED_MAX);

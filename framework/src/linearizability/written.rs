@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::address::Address;
 use crate::encoding::{EncodeError, encode};
 use crate::linearizability::residual::{AnyObject, Configuration, Kind, Residual, ResidualError};
+use crate::order;
 
 /// The parts of the object that differ from their initial state.
 pub(crate) type Parts<'a> = BTreeMap<&'a str, Written<'a>>;
@@ -122,10 +123,10 @@ impl<'a> Written<'a> {
         for Configuration { state, responses, lost } in &residual.earliest {
             let responses = responses.iter().map(|it| it.map(|it| bytes(Kind::Response, it))).collect();
             let mut lost = Vec::from_iter(lost.iter().map(|command| bytes(Kind::Command, *command)));
-            lost.sort_unstable();
+            order::sort(&mut lost);
             configurations.push(WrittenConfiguration { state: bytes(Kind::State, *state), responses, lost });
         }
-        configurations.sort_unstable();
+        order::sort(&mut configurations);
 
         let waiting = residual.waiting.iter();
         let waiting = waiting.map(|(client, command)| (*client, command.map(|it| bytes(Kind::Command, it))));
@@ -154,7 +155,7 @@ impl<'a> Written<'a> {
             for command in &written.lost {
                 lost.push(number(Kind::Command, command)?);
             }
-            lost.sort_unstable();
+            order::sort(&mut lost);
             earliest.insert(Configuration { state: number(Kind::State, written.state)?, responses, lost });
         }
         Ok(Residual { waiting, earliest })

@@ -1,8 +1,7 @@
 //! Which messages may be delivered and which timers may fire: links, senders, receivers, partitions, timers.
 
-use std::collections::BTreeMap;
-
 use crate::Address;
+use crate::sorted::SortedMap;
 
 /// The links and timers that are open, in a search or in a run.
 ///
@@ -23,11 +22,11 @@ use crate::Address;
 /// Source: DSLabs `TestSettings`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
-    links: BTreeMap<(Address, Address), bool>,
-    senders: BTreeMap<Address, bool>,
-    receivers: BTreeMap<Address, bool>,
+    links: SortedMap<(Address, Address), bool>,
+    senders: SortedMap<Address, bool>,
+    receivers: SortedMap<Address, bool>,
     network: bool,
-    node_timers: BTreeMap<Address, bool>,
+    node_timers: SortedMap<Address, bool>,
     timers: bool,
 }
 
@@ -35,11 +34,11 @@ impl Default for Delivery {
     /// Everything may happen.
     fn default() -> Self {
         Self {
-            links: BTreeMap::new(),
-            senders: BTreeMap::new(),
-            receivers: BTreeMap::new(),
+            links: SortedMap::new(),
+            senders: SortedMap::new(),
+            receivers: SortedMap::new(),
             network: true,
-            node_timers: BTreeMap::new(),
+            node_timers: SortedMap::new(),
             timers: true,
         }
     }

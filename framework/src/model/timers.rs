@@ -1,9 +1,9 @@
 //! The pending timers of a node, and the rule for which of them may fire next.
 
-use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::payload::Payload;
+use crate::sorted::SortedSet;
 use crate::testing::workload::NextCommand;
 use crate::timer::{Kind, TimerLength};
 
@@ -176,7 +176,7 @@ impl TimerQueue {
         if self.timers.last().is_some_and(PendingTimer::is_choice) {
             return self.offers().iter().collect();
         }
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let free = self.timers().iter().zip(self.blockers()).filter(|(_, blocker)| blocker.is_none());
         free.map(|(pending, _)| pending)
             .filter(|pending| seen.insert(*pending))

@@ -9,6 +9,7 @@ use crate::encoding::{decode, encode};
 use crate::linearizability::monitor::Monitor;
 use crate::model::{AnyNode, Event, Input, Local, Stimulus, Transition};
 use crate::node::Data;
+use crate::order;
 use crate::testing::asked::{Asked, Question, Type};
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
@@ -304,6 +305,6 @@ fn bytes_of<H: Data>(value: &H) -> Result<Vec<u8>, String> {
 
 fn sorted(text: &str) -> Vec<u8> {
     let mut bytes = text.as_bytes().to_vec();
-    bytes.sort_unstable();
+    order::sort(&mut bytes);
     bytes
 }

@@ -15,6 +15,7 @@ use crate::model::local::Local;
 use crate::model::timers::PendingTimer;
 use crate::model::transition::Stimulus;
 use crate::node::Data;
+use crate::order;
 use crate::testing::asked::{Asked, Question, Type};
 use crate::testing::workload::Worker;
 
@@ -394,7 +395,7 @@ impl<'a> View<'a> {
             envelopes.push(envelope.clone());
             ControlFlow::Continue(())
         });
-        envelopes.sort();
+        order::sort(&mut envelopes);
         envelopes
     }
 }

@@ -1,9 +1,8 @@
 //! The clients of a key-value store that the `lab` command's options describe, and the properties of their
 //! results.
 
-use std::collections::BTreeMap;
-
 use framework::linearizability::Monitor;
+use framework::sorted::SortedMap;
 use framework::testing::predicate::results_ok;
 use framework::testing::{LabOptions, Predicate, Workload};
 use framework::{Address, Application};
@@ -120,7 +119,7 @@ impl ClientCommands {
 
 /// Whether no two clients use the same key.
 fn have_separate_keys(clients: &[ClientCommands]) -> bool {
-    let mut owners: BTreeMap<&str, Address> = BTreeMap::new();
+    let mut owners: SortedMap<&str, Address> = SortedMap::new();
     clients.iter().all(|client| {
         client.commands.iter().all(|c| *owners.entry(c.key()).or_insert(client.address) == client.address)
     })

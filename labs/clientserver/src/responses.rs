@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use framework::linearizability::{Consistency, End, History, Operation, STEPS_MAX, Specification, judge};
+use framework::order;
+use framework::sorted::SortedMap;
 use framework::testing::Outcome;
 use framework::{Address, Data};
 
@@ -36,7 +38,7 @@ where
 {
     let mut asked: BTreeMap<(Address, u64), (u64, &S::Command)> = BTreeMap::new();
     let mut answers: BTreeMap<(Address, u64), Vec<&S::Response>> = BTreeMap::new();
-    let mut busy_until: BTreeMap<Address, u64> = BTreeMap::new();
+    let mut busy_until: SortedMap<Address, u64> = SortedMap::new();
     let mut operations = Vec::new();
     // A client has one operation at a time, so one that overlaps another gets a client of its own.
     let mut client_of = |client: Address, begin: u64, end: u64| {
@@ -72,7 +74,7 @@ where
             operations.push(Operation { client, command: command.clone(), invoked_at, end: End::Pending });
         }
     }
-    operations.sort_by_key(|operation| operation.invoked_at);
+    order::sort_by_key(&mut operations, |operation| operation.invoked_at);
     match History::from_operations(operations) {
         Ok(history) => judge(specification, &history, Consistency::Linearizable, 10 * STEPS_MAX),
         Err(error) => Outcome::fails(error.to_string()),

@@ -2,14 +2,13 @@
 
 use std::borrow::Cow;
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ahash::AHashMap;
-use crossbeam::channel;
 use framework::Address;
+use framework::sorted::SortedSet;
 use framework::testing::{Event, Payload};
 use supervisor::Stopwatch;
 
@@ -17,8 +16,8 @@ use crate::config::Config;
 use crate::counterexample::cursor::{PathCursor, StepOutcome};
 use crate::counterexample::record::new_messages;
 use crate::counterexample::stand_in::stand_in;
+use crate::model::channel;
 use crate::model::deadlock;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Trace, Verdict};
 use crate::settings::Settings;
@@ -240,7 +239,7 @@ pub(crate) fn watched<R: Send + 'static>(
     work: impl FnOnce(&Alive) -> R + Send + 'static,
 ) -> Result<R, Vec<Event>> {
     let alive = Arc::new(Alive { best: Mutex::new(events), ..Alive::default() });
-    let (done, result) = channel::bounded(1);
+    let (done, result) = channel::unbounded();
     let own = Arc::clone(&alive);
     // The receiver is gone if this took too long.
     std::thread::spawn(move || done.send(work(&own)).is_ok());
@@ -351,7 +350,7 @@ fn minimize_with(
 /// the heartbeats of a server. There are hundreds of them in a long run, and few kinds.
 fn leave_out_kinds(start: &PathCursor, way: &mut Way, target: &Target<'_>, replay: Replay<'_>) {
     let kind = |event: &Event| (event.node(), event.handler());
-    let kinds: BTreeSet<(Address, String)> = order::inserted(way.events.iter().map(kind));
+    let kinds: SortedSet<(Address, String)> = way.events.iter().map(kind).collect();
     for unwanted in kinds {
         let rest = way.events.iter().filter(|event| kind(event) != unwanted);
         if let Some(fewer) = target.way(start, rest, replay)

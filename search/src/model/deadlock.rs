@@ -1,9 +1,9 @@
 //! Stuck states: no event except a crash or an optional action changes anything any more, and the system may not end there.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use framework::model::Input;
+use framework::sorted::SortedSet;
 use framework::testing::{Delivery, Event, Outcome, Predicate, View};
 use serde::{Deserialize, Serialize};
 
@@ -39,7 +39,7 @@ pub(crate) struct PartialEnd {
 
 /// The partial ends that the threads of a search have seen. Its clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PartialEnds(Arc<Mutex<BTreeSet<PartialEnd>>>);
+pub(crate) struct PartialEnds(Arc<Mutex<SortedSet<PartialEnd>>>);
 
 impl PartialEnds {
     /// Notes the goals that a final state misses.

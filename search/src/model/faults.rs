@@ -1,8 +1,7 @@
 //! The nodes that may crash and restart in a search, and the limits for both.
 
-use std::collections::BTreeMap;
-
 use framework::Address;
+use framework::sorted::SortedMap;
 use framework::testing::AnyNode;
 
 use crate::model::ignored::Ignored;
@@ -24,7 +23,7 @@ use crate::model::ignored::Ignored;
 pub struct Faults {
     crashes: u16,
     restarts: u16,
-    nodes: BTreeMap<Address, bool>,
+    nodes: SortedMap<Address, bool>,
     spares_other_servers: bool,
     /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
     /// takes only settings. Only entry points read it.

@@ -1,11 +1,11 @@
 //! The failures that a search which keeps going has already reported.
 
-use std::collections::BTreeSet;
+use framework::sorted::SortedSet;
 
 /// The locations of panics whose steps are not taken, and whether liveness is no longer checked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Ignored {
-    panics: BTreeSet<String>,
+    panics: SortedSet<String>,
     pub(crate) liveness: bool,
 }
 

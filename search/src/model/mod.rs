@@ -1,6 +1,7 @@
 //! The model of [`framework`], applied to whole systems: plain states, checked handler calls, crashes and monitors.
 
 pub(crate) mod audit;
+pub(crate) mod channel;
 pub(crate) mod deadlock;
 pub(crate) mod digest;
 pub(crate) mod faults;
@@ -8,7 +9,6 @@ pub(crate) mod fields;
 pub(crate) mod handler;
 pub(crate) mod ignored;
 pub(crate) mod observe;
-pub(crate) mod order;
 pub(crate) mod pool;
 pub(crate) mod state;
 pub(crate) mod unserialized;

@@ -11,6 +11,7 @@ use std::borrow::Cow;
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
 use framework::model::{Applied, Input, Transition};
+use framework::order;
 use framework::testing::{
     AnyHistory, AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard,
 };
@@ -145,7 +146,7 @@ pub(crate) fn step(
         let messages = || {
             let mut shapes: Vec<u64> =
                 finish(before, event)?.1.sent.iter().map(|(_, message)| shape(&message.value())).collect();
-            shapes.sort_unstable();
+            order::sort(&mut shapes);
             shapes.dedup();
             Some(shapes)
         };

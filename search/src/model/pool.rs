@@ -1,16 +1,16 @@
 //! The threads of a search, and the watchdog that notices when a handler on one of them does not return.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use crossbeam::channel;
 use crossbeam::utils::CachePadded;
+use framework::sorted::SortedMap;
 use framework::testing::{Event, Local};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use supervisor::{Stopwatch, Supervision};
 
+use crate::model::channel;
 use crate::model::handler::{Effect, Subject};
 use framework::testing::guard;
 
@@ -47,7 +47,7 @@ pub(crate) struct Pool {
 }
 
 /// Pools that no search uses, by the number of threads.
-static IDLE: Mutex<BTreeMap<usize, Vec<ThreadPool>>> = Mutex::new(BTreeMap::new());
+static IDLE: Mutex<SortedMap<usize, Vec<ThreadPool>>> = Mutex::new(SortedMap::new());
 
 /// One node with all the events to try on it.
 pub(crate) struct Trial {

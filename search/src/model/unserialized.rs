@@ -1,7 +1,6 @@
 //! Finds what serde attributes keep out of the bytes of nodes, messages, timers and durable states, for reports.
 
-use std::collections::BTreeSet;
-
+use framework::sorted::SortedSet;
 use framework::testing::{DecodeError, Local, Payload, ignored_fields, reshaped_fields};
 
 use crate::model::state::State;
@@ -15,11 +14,11 @@ const PRINTED_MAX: usize = 1 << 16;
 /// Skipped fields, as `Server.cache`, and types that cannot be decoded.
 #[derive(Default)]
 pub(crate) struct Unserialized {
-    skipped: BTreeSet<String>,
+    skipped: SortedSet<String>,
     /// A sentence for each type.
-    pub(crate) undecodable: BTreeSet<String>,
+    pub(crate) undecodable: SortedSet<String>,
     /// The types and variants of the payloads that were printed.
-    printed: BTreeSet<(&'static str, String)>,
+    printed: SortedSet<(&'static str, String)>,
 }
 
 impl Unserialized {
@@ -63,7 +62,9 @@ impl Unserialized {
     }
 
     pub(crate) fn list(&self) -> Vec<String> {
-        self.skipped.union(&self.undecodable).cloned().collect()
+        let mut all = self.skipped.clone();
+        all.extend(self.undecodable.iter().cloned());
+        all.to_vec()
     }
 }
 

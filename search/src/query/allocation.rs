@@ -7,7 +7,9 @@
 //! Once no new system can be drawn, the rest of the budget goes to those that are not exhausted. They alternate between walks and
 //! breadth-first searches, each of which is four times as large as the one before.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+
+use framework::sorted::SortedMap;
 
 use super::report::Report;
 use super::{Query, Strategy};
@@ -60,7 +62,7 @@ pub struct Allocation {
     /// The turns that wait until no other is left.
     reserve: VecDeque<Turn>,
     /// For each system, the budget of its last breadth-first search, if that did not suffice.
-    too_few: BTreeMap<usize, u64>,
+    too_few: SortedMap<usize, u64>,
     drawn: usize,
     skips: usize,
 }
@@ -72,7 +74,7 @@ impl Allocation {
             left: steps,
             levels: vec![(0, VecDeque::new()); SHARES.len()],
             reserve: VecDeque::new(),
-            too_few: BTreeMap::new(),
+            too_few: SortedMap::new(),
             drawn: 0,
             skips: 0,
         }

@@ -4,8 +4,9 @@
 //! obligation that the code forgets stays open, and prevents a pass.
 
 use std::any::TypeId;
-use std::collections::{BTreeMap, BTreeSet};
 
+use framework::order;
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::Links;
 
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
@@ -13,7 +14,6 @@ use super::omission::Omission;
 use super::vacuity::Usage;
 use super::warnings::Warnings;
 use super::{Liveness, Query, Strategy};
-use crate::model::order;
 
 /// The number of the query's own system among drawn ones.
 pub(super) const OWN: usize = usize::MAX;
@@ -96,13 +96,13 @@ impl Account {
 /// The obligations of a query.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ledger {
-    accounts: BTreeMap<Key, Account>,
+    accounts: SortedMap<Key, Account>,
     /// For each action in words, whether it has happened in some search.
-    actions: BTreeMap<String, bool>,
+    actions: SortedMap<String, bool>,
     /// The types of each system's nodes.
-    types: BTreeMap<usize, BTreeSet<TypeId>>,
+    types: SortedMap<usize, SortedSet<TypeId>>,
     /// The kinds of links of all systems.
-    pub(super) links: BTreeSet<Links>,
+    pub(super) links: SortedSet<Links>,
     /// Whether a drawn system has a liveness property. Only those of the query's own are checked.
     has_drawn_liveness: bool,
     pub(super) warnings: Warnings,
@@ -161,7 +161,7 @@ impl Ledger {
         *self.actions.entry(action).or_default() |= has_happened;
     }
 
-    pub(super) fn note_types(&mut self, types: BTreeSet<TypeId>) {
+    pub(super) fn note_types(&mut self, types: SortedSet<TypeId>) {
         self.types.insert(OWN, types);
     }
 
@@ -181,7 +181,7 @@ impl Ledger {
             self.open(key, &account.name);
             account.entries.iter().for_each(|entry| self.settle(key, entry.clone()));
         }
-        self.links.extend(&other.links);
+        self.links.extend(other.links.iter().copied());
         self.warnings.merge(other.warnings.clone());
         self.types.extend(other.types.get(&OWN).map(|types| (system, types.clone())));
         other.actions.iter().for_each(|(action, happened)| self.note_action(action.clone(), *happened));

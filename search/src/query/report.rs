@@ -1,7 +1,6 @@
 //! The answer to a query.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use framework::sorted::{SortedMap, SortedSet};
 use tracefile::TraceFile;
 use tracefile::file::{Finding, Origin};
 use tracefile::numbers::counted;
@@ -57,11 +56,11 @@ pub struct Report {
     pub advice: Vec<Feature>,
     pub(super) ledger: Ledger,
     /// By the number of a goal, the reason why a search missed it.
-    pub(super) misses: BTreeMap<usize, Missed>,
+    pub(super) misses: SortedMap<usize, Missed>,
     /// The numbers of the goals for which a search has ended at a limit, so that there may be a better way to them.
-    pub(super) cut_goals: BTreeSet<usize>,
+    pub(super) cut_goals: SortedSet<usize>,
     /// By the number of a property, its name and the worst answer to whether its goal stays reachable.
-    finishes: BTreeMap<usize, (String, FinishAnswer)>,
+    finishes: SortedMap<usize, (String, FinishAnswer)>,
 }
 
 /// The parts of a [`Report`] that depend on the strategy.
@@ -114,9 +113,9 @@ impl Report {
             obligations: Vec::new(),
             advice: Vec::new(),
             ledger: Ledger::default(),
-            misses: BTreeMap::new(),
-            cut_goals: BTreeSet::new(),
-            finishes: BTreeMap::new(),
+            misses: SortedMap::new(),
+            cut_goals: SortedSet::new(),
+            finishes: SortedMap::new(),
         }
     }
 

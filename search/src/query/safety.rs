@@ -1,8 +1,8 @@
 //! The search for violations. It checks the handlers, the invariants and the monitors; walks also check healing, and most searches deadlock.
 
 use std::any::TypeId;
-use std::collections::BTreeSet;
 
+use framework::sorted::SortedSet;
 use framework::testing::{Links, Pace};
 
 use super::covered::Covered;
@@ -56,7 +56,7 @@ struct Seen {
     vacuous: Vec<(String, Usage)>,
     ends: Usage,
     has_foreign_healing: bool,
-    types: BTreeSet<TypeId>,
+    types: SortedSet<TypeId>,
     links: Links,
     /// See [`goals::reservation`].
     reservation: Option<Omission>,

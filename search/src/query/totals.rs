@@ -1,9 +1,9 @@
 //! Adds up the statistics and the coverage of the searches of [`Strategy::Auto`](super::Strategy::Auto). What they have established is in
 //! the [ledger](super::ledger).
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
+use framework::sorted::SortedMap;
 use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
@@ -24,7 +24,7 @@ pub(super) struct Totals {
     all: Option<Results>,
     /// The searches that visited every state of their system. They make the other searches of that system redundant.
     complete: Option<Results>,
-    systems: BTreeMap<usize, Searched>,
+    systems: SortedMap<usize, Searched>,
     /// The steps of all searches, at every pace of the clients.
     steps: u64,
     healed: Option<u64>,
@@ -32,7 +32,7 @@ pub(super) struct Totals {
     met: Reach,
     recovered: Option<State>,
     /// The crashes and restarts of searches in words, by the number of crashes.
-    faults: BTreeMap<u16, String>,
+    faults: SortedMap<u16, String>,
     idle_option: Option<String>,
     /// The reason for each system that was skipped.
     skipped: Vec<String>,

@@ -1,6 +1,6 @@
 //! The warnings of a query: likely mistakes in its model or its options, which change no verdict.
 
-use std::collections::BTreeSet;
+use framework::sorted::SortedSet;
 
 use super::omission::Omission;
 use super::{Query, vacuity};
@@ -11,10 +11,10 @@ use crate::model::state::State;
 /// The warnings of some searches.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Warnings {
-    setup: BTreeSet<String>,
+    setup: SortedSet<String>,
     /// The reason for an omission. It is shown only if no other search makes up for that.
-    reasons: BTreeSet<(Omission, String)>,
-    partial_ends: BTreeSet<PartialEnd>,
+    reasons: SortedSet<(Omission, String)>,
+    partial_ends: SortedSet<PartialEnd>,
 }
 
 impl Warnings {

@@ -1,7 +1,6 @@
 //! A goal that a search has missed: the nearest state, the parts that do not hold there, and the obstacles.
 
-use std::collections::BTreeMap;
-
+use framework::sorted::SortedMap;
 use framework::testing::{Event, Outcome};
 use serde::Serialize;
 
@@ -103,7 +102,7 @@ pub struct Held {
 }
 
 impl Held {
-    pub(crate) fn new(place: String, kinds: BTreeMap<String, u64>) -> Self {
+    pub(crate) fn new(place: String, kinds: SortedMap<String, u64>) -> Self {
         Self { place, kinds: kinds.into_iter().collect() }
     }
 }

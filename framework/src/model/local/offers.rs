@@ -16,6 +16,7 @@ use crate::model::guard;
 use crate::model::timers::PendingTimer;
 use crate::model::transition::{Input, Stimulus};
 use crate::model::with_actions::actions_of;
+use crate::order;
 use crate::payload::Payload;
 
 /// The first byte of the section that [`Local::encode_offers`] appends.
@@ -186,7 +187,7 @@ impl Local {
         for (action, times) in &original.spent {
             self.spent.push((payload(action)?, *times));
         }
-        self.spent.sort();
+        order::sort(&mut self.spent);
         if let Some(choosing) = &original.choosing {
             let mut input = choosing.input.clone();
             match &mut input {

@@ -263,6 +263,11 @@ impl Predicate {
     ) -> Self {
         let pair: Arc<PairCheck> =
             Arc::new(move |view, a, b| Some(check((a, view.node::<N>(a)?), (b, view.node::<N>(b)?))));
+        Self::of_pairs(name.into(), pair)
+    }
+
+    /// Not generic, so that it is compiled once.
+    fn of_pairs(name: String, pair: Arc<PairCheck>) -> Self {
         let parts = Arc::clone(&pair);
         let whole = move |view: &View<'_>| {
             let addresses: Vec<Address> = view.addresses().collect();
@@ -279,7 +284,11 @@ impl Predicate {
         name: impl Into<String>,
         check: impl Fn(&View<'_>, Address) -> Option<Outcome> + Send + Sync + 'static,
     ) -> Self {
-        let node: Arc<NodeCheck> = Arc::new(check);
+        Self::of_nodes(name.into(), Arc::new(check))
+    }
+
+    /// Not generic, so that it is compiled once.
+    fn of_nodes(name: String, node: Arc<NodeCheck>) -> Self {
         let parts = Arc::clone(&node);
         let whole = move |view: &View<'_>| {
             view.addresses()

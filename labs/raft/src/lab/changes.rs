@@ -1,9 +1,10 @@
 //! Tells how far a search has got with each change of the voters. A refusal also answers the administrator, so the goal does not show that.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use framework::Address;
+use framework::sorted::SortedMap;
 use framework::testing::{Tracked, Tracker, View, Worker};
 
 use crate::admin::{AdminCommand, AdminResponse};
@@ -49,7 +50,7 @@ struct Change {
 pub(crate) struct Changes {
     asked: Vec<Change>,
     /// By the new voters.
-    seen: Mutex<BTreeMap<Servers, Seen>>,
+    seen: Mutex<SortedMap<Servers, Seen>>,
 }
 
 impl Changes {
@@ -65,7 +66,7 @@ impl Changes {
         self.asked.iter().find_map(|change| change.strangers.first().copied())
     }
 
-    fn seen(&self) -> MutexGuard<'_, BTreeMap<Servers, Seen>> {
+    fn seen(&self) -> MutexGuard<'_, SortedMap<Servers, Seen>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use framework::order;
 use framework::testing::predicate::with_first_options;
 use framework::testing::{Effect, Outcome, PendingTimer, Predicate, View, encode};
 use framework::{Address, Context, Node};
@@ -47,7 +48,9 @@ fn ignored_answers<N: Node + Inspect>(
             *server != leader && votes(server) && other.current_term() <= node.current_term()
         })
         .collect();
-    followers.sort_by_key(|(_, other)| (term_at(*other, other.last_index()), other.last_index()));
+    order::sort_by_key(&mut followers, |(_, other)| {
+        (term_at(*other, other.last_index()), other.last_index())
+    });
     let mut followers = followers.into_iter();
     let mut answered = Vec::new();
     while !is_quorum(configuration, |server| server == leader || answered.contains(&server)) {

@@ -1,8 +1,9 @@
 //! Reads without log entries, judged on copies of the servers, since tests know no message of a solution. (Part 6)
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use clientserver::KvCommand;
+use framework::sorted::SortedMap;
 use framework::testing::predicate::with_first_options;
 use framework::testing::{Effect, Outcome, Predicate, View};
 use framework::{Address, Client, Context};
@@ -41,7 +42,7 @@ fn unconfirmed_read<D: Design + Default>(
     let known = done.filter_map(|client| Some((client, view.node::<D::Client>(client)?.clone())));
     let readers: Vec<_> = known.chain([(READER, D::default().client(&[leader]))]).collect();
     majorities_without(group.latest_configuration(node), leader).iter().find_map(|cut| {
-        let servers: BTreeMap<Address, &D::Server> =
+        let servers: SortedMap<Address, &D::Server> =
             view.nodes().filter(|(server, _)| !cut.contains(server)).collect();
         let answering =
             readers.iter().find_map(|(reader, client)| answers::<D>(group, *reader, client, &servers))?;
@@ -75,7 +76,7 @@ fn answers<D: Design>(
     group: &Group<D::Server>,
     reader: Address,
     client: &D::Client,
-    servers: &BTreeMap<Address, &D::Server>,
+    servers: &SortedMap<Address, &D::Server>,
 ) -> Option<Address> {
     let (mut client, asked) = with_first_options(|| {
         let (mut client, mut ctx) = (client.clone(), Context::new(reader));
@@ -85,7 +86,7 @@ fn answers<D: Design>(
     let has_majority = |node: &D::Server| {
         is_quorum(group.latest_configuration(node), |server| servers.contains_key(&server))
     };
-    let mut changed: BTreeMap<Address, D::Server> = BTreeMap::new();
+    let mut changed: SortedMap<Address, D::Server> = SortedMap::new();
     let mut in_flight: VecDeque<_> = sent(reader, asked).collect();
     for _ in 0..MESSAGES_MAX {
         let (from, to, message) = in_flight.pop_front()?;

@@ -1,8 +1,7 @@
 //! The key-value stores of the servers, compared with the logs and with each other.
 
-use std::collections::BTreeMap;
-
 use clientserver::{KvCommand, KvResponse, KvStore};
+use framework::sorted::SortedMap;
 use framework::testing::{Outcome, Predicate, encode};
 use framework::{Address, Application, Node};
 
@@ -35,7 +34,7 @@ pub(super) fn wrong_value(
     store: &KvStore,
 ) -> Option<String> {
     // The value of each key that a command names.
-    let mut expected: BTreeMap<&str, Option<String>> = BTreeMap::new();
+    let mut expected: SortedMap<&str, Option<String>> = SortedMap::new();
     let mut latest: Vec<(Address, u64)> = Vec::new();
     for entry in entries {
         let EntryKind::Command(command) = entry.kind else { continue };

@@ -12,11 +12,11 @@
 //! again, so a delivery counts as fresh if a fresh step of the component sends its message. The greatest such set is the right one: two
 //! nodes that answer each other forever need no duplicate.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use ahash::{AHashMap, AHashSet};
 use framework::model::Input;
+use framework::sorted::SortedSet;
 use framework::testing::{Envelope, Event, PendingTimer};
 
 use super::components::Components;
@@ -56,7 +56,7 @@ impl Graph<'_> {
             for members in components.iter() {
                 let is_inside = |state: u32| components.are_together(members[0], state);
                 let starved = if excluded == Excluded::Impossible && self.is_cut_off(members, &is_inside) {
-                    BTreeSet::new()
+                    SortedSet::new()
                 } else if self.is_weakly_fair(members, &is_inside, excluded) {
                     self.starved(members, &is_inside, excluded)
                 } else {
@@ -104,8 +104,8 @@ impl Graph<'_> {
         members: &[u32],
         is_inside: &dyn Fn(u32) -> bool,
         excluded: Excluded,
-    ) -> BTreeSet<Timer> {
-        let mut waiting: BTreeSet<Timer> =
+    ) -> SortedSet<Timer> {
+        let mut waiting: SortedSet<Timer> =
             members.iter().flat_map(|state| self.timers(*state, excluded)).collect();
         if !waiting.is_empty() {
             for Turn { place, effects, .. } in self.fresh_turns(members, is_inside) {

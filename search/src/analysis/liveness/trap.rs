@@ -1,11 +1,11 @@
 //! Decides whether the goal can be reached from every state, and if not, finds the event that lost it.
 
+use framework::order;
 use framework::testing::Predicate;
 
 use super::components::Components;
 use super::graph::{Graph, Status};
 use super::healed;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::storage::visited::mix;

@@ -7,10 +7,10 @@ mod repeats;
 use std::fmt;
 
 use count::States;
+use framework::order;
 use parts::{Candidate, Catalog};
 
 use crate::config::Config;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::Results;
 use crate::settings::Settings;

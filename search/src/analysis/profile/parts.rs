@@ -1,15 +1,15 @@
 //! The parts that can be left out of a state, and the components that are equal without them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::Hash;
 
 use ahash::AHashMap;
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::{Local, PendingTimer, Value};
 
 use super::ProfileItem;
 use super::count::{Classes, States};
 use crate::model::fields::{for_each_field, measure, remove, text};
-use crate::model::order;
 use crate::model::state::State;
 use crate::storage::space::Space;
 
@@ -72,7 +72,7 @@ impl<'a> Catalog<'a> {
     }
 
     fn find_fields(&mut self) {
-        let mut found: BTreeMap<(String, String), BTreeSet<String>> = BTreeMap::new();
+        let mut found: SortedMap<(String, String), SortedSet<String>> = SortedMap::new();
         for (node, node_type) in self.types.iter().enumerate() {
             for (_, _, value) in self.locals(node) {
                 for_each_field(value, "", 1, &mut |path, field| {
@@ -88,15 +88,16 @@ impl<'a> Catalog<'a> {
     }
 
     fn find_timers(&mut self) {
-        let mut found: BTreeMap<(String, String), BTreeSet<Option<PendingTimer>>> = BTreeMap::new();
+        let mut found: SortedMap<(String, String), SortedSet<Option<PendingTimer>>> = SortedMap::new();
         for (node, node_type) in self.types.iter().enumerate() {
-            let mut known: BTreeMap<PendingTimer, String> = BTreeMap::new();
+            let mut known: SortedMap<PendingTimer, String> = SortedMap::new();
             for (_, local, _) in self.locals(node) {
                 for timer in local.timers.as_slice() {
                     let kind = known.entry(timer.clone()).or_insert_with(|| timer.timer.kind());
                     // An absent timer counts as a value as well.
-                    let timers =
-                        found.entry((node_type.clone(), kind.clone())).or_insert_with(|| [None].into());
+                    let timers = found
+                        .entry((node_type.clone(), kind.clone()))
+                        .or_insert_with(|| SortedSet::from_iter([None]));
                     timers.insert(Some(timer.clone()));
                 }
             }
@@ -109,7 +110,7 @@ impl<'a> Catalog<'a> {
 
     fn find_messages(&mut self, states: &States) {
         let space = self.space;
-        let mut kinds: BTreeMap<String, u64> = BTreeMap::new();
+        let mut kinds: SortedMap<String, u64> = SortedMap::new();
         for (from, occurs) in states.occurs.iter().enumerate() {
             let layout = &space.layouts[from];
             for to in 0..=space.len() {
@@ -259,8 +260,8 @@ impl<'a> Catalog<'a> {
             measures.push(of_node);
         }
         let all: Vec<u64> = all.into_iter().collect();
-        let chosen: BTreeSet<u64> =
-            order::inserted((1..4).filter_map(|quarter| all.get(all.len() * quarter / 4)).copied());
+        let chosen: SortedSet<u64> =
+            (1..4).filter_map(|quarter| all.get(all.len() * quarter / 4)).copied().collect();
         let chosen: Vec<u64> = chosen.into_iter().filter(|bound| Some(bound) != all.last()).collect();
         if chosen.is_empty() {
             return Vec::new();

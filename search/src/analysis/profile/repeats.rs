@@ -1,7 +1,6 @@
 //! Finds messages that have another effect when they arrive a second time right after the first.
 
-use std::collections::BTreeMap;
-
+use framework::sorted::SortedMap;
 use framework::testing::{Event, Local, Value};
 
 use super::Repeat;
@@ -31,10 +30,10 @@ pub(super) fn repeats(space: &Space, start: &State, states: &States) -> Vec<Repe
     if space.links.consume() {
         return Vec::new();
     }
-    let mut seen: BTreeMap<(String, String), Seen> = BTreeMap::new();
+    let mut seen: SortedMap<(String, String), Seen> = SortedMap::new();
     for (node, occurs) in states.occurs.iter().enumerate() {
         let node_type = start.local(node).node.type_name();
-        let mut kinds: BTreeMap<u32, Option<String>> = BTreeMap::new();
+        let mut kinds: SortedMap<u32, Option<String>> = SortedMap::new();
         for (before, _) in (0..).zip(occurs).filter(|(_, occurs)| **occurs) {
             let (components, layout) = (&space.nodes[node].components, &space.layouts[node]);
             components.for_each_successor(layout, before, |event, once| {

@@ -1,7 +1,6 @@
 //! Records the effects of the events that precede a trace.
 
-use std::collections::BTreeSet;
-
+use framework::sorted::SortedSet;
 use framework::testing::{Delivery, Envelope};
 use tracefile::file::{Earlier, MessageId, Start, Step, Truth};
 
@@ -55,7 +54,7 @@ impl Recorder<'_> {
     /// Drops the messages that were dropped in this state on the way to `end`, and returns them.
     fn drop_as(&mut self, end: &State, state: &mut State) -> Vec<MessageId> {
         let here = end.past.drops.iter().filter(|(depth, _)| *depth == state.depth());
-        let dropped: BTreeSet<&Envelope> = here.map(|(_, envelope)| envelope).collect();
+        let dropped: SortedSet<&Envelope> = here.map(|(_, envelope)| envelope).collect();
         if !dropped.is_empty() {
             state.drop_messages(|envelope| dropped.contains(envelope));
         }

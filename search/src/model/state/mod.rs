@@ -16,7 +16,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use crossbeam::channel::{self, RecvTimeoutError};
 use framework::Address;
 use framework::model::{Input, Outbox, Transition};
 use framework::testing::{
@@ -26,6 +25,7 @@ use framework::testing::{
 use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
 
+use crate::model::channel::{self, RecvTimeoutError};
 use crate::model::digest::{self, HandlerName};
 use crate::model::handler::{REPEATS, causes, try_debug};
 use crate::model::zone::{TIMED, Zone};
@@ -246,7 +246,7 @@ impl State {
             }
         }
         // On a separate thread, which is lost if an `init` does not return.
-        let (done, result) = channel::bounded(1);
+        let (done, result) = channel::unbounded();
         let started = Arc::new(AtomicUsize::new(0));
         let at = Arc::clone(&started);
         let nodes = copied(system, supervision);

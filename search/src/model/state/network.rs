@@ -1,13 +1,13 @@
 //! The network of a [`State`]: sending, consuming and dropping messages.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use framework::Address;
+use framework::order;
+use framework::sorted::SortedMap;
 use framework::testing::{Envelope, Event, Links, Payload};
 
 use super::{Sent, State};
-use crate::model::order;
 
 impl State {
     /// Returns the guarantees of the system's links.
@@ -114,7 +114,7 @@ impl State {
     /// Puts back the dropped messages for which `which` is true, as if they were sent again. Returns their number.
     pub fn undrop(&mut self, which: impl Fn(&Envelope) -> bool) -> usize {
         let back: Vec<Envelope> = Arc::make_mut(&mut self.dropped).extract_if(.., |e| which(e)).collect();
-        let mut is_back = BTreeMap::new();
+        let mut is_back = SortedMap::new();
         back.iter().for_each(|envelope| *is_back.entry(envelope).or_insert(0_usize) += 1);
         // A message that was dropped at several depths comes back from the last of them.
         let drops = &mut Arc::make_mut(&mut self.past).drops;

@@ -1,6 +1,6 @@
 //! The attempt to find a rare failure near the start, by a short breadth-first search after walks that still reach new states.
 
-use std::collections::BTreeMap;
+use framework::sorted::SortedMap;
 
 use super::attempt::{Applies, Attempt};
 use super::progress::Progress;
@@ -14,7 +14,7 @@ const STEPS_PER_STATE: u64 = 16;
 #[derive(Default)]
 pub(super) struct Shallow {
     /// For each system, the budget of its last short search.
-    budgets: BTreeMap<usize, u64>,
+    budgets: SortedMap<usize, u64>,
 }
 
 impl Shallow {

@@ -24,7 +24,6 @@ mod symmetry;
 pub(crate) mod varied;
 mod zones;
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -33,6 +32,7 @@ use capacity::Losses;
 use components::LocalPart;
 use framework::Address;
 use framework::model::{self, Environment, Input, enabled};
+use framework::sorted::SortedSet;
 use framework::testing::Delivery;
 use framework::testing::{
     EncodeError, Envelope, Event, Interrupted, Links, Local, Locals, Payload, PendingTimer,
@@ -261,7 +261,7 @@ pub(crate) struct Space {
     /// The problems of the handlers behind [`Transition::Fault`].
     problems: AHashMap<(usize, LocalId, EventId), (FaultKind, String)>,
     /// Handlers that were not run because they end the process: node, handler, problem.
-    pub(crate) passed_over: BTreeSet<(usize, String, String)>,
+    pub(crate) passed_over: SortedSet<(usize, String, String)>,
 }
 
 /// A problem of a system or a state that prevents a search.
@@ -335,7 +335,7 @@ impl Space {
             layouts: Vec::new(),
             sources: Vec::new(),
             problems: AHashMap::new(),
-            passed_over: BTreeSet::new(),
+            passed_over: SortedSet::new(),
             faults: rules,
             layers: 1,
             has_idle_writes: false,

@@ -1,5 +1,6 @@
 //! Finds the message with the most copies in flight. If a search on links that consume messages does not end, retries are the usual cause.
 
+use framework::order;
 use framework::testing::guard;
 use tracefile::numbers::grouped;
 
@@ -78,7 +79,7 @@ impl Pile {
 
     /// Examines the messages that are in flight together.
     pub(crate) fn add(&mut self, mut deliveries: Vec<(usize, EventId)>) {
-        deliveries.sort_unstable();
+        order::sort(&mut deliveries);
         for copies in deliveries.chunk_by(|a, b| a == b) {
             if copies.len() > self.copies {
                 self.copies = copies.len();

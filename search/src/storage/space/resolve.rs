@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use framework::order;
 use framework::testing::guard::{UNREPEATABLE, UNSUPPORTED};
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
@@ -11,7 +12,6 @@ use super::outboxes::NO_OUTBOX;
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
-use crate::model::order;
 use crate::model::pool::{Pool, Trial, not_returned};
 use crate::model::zone;
 use crate::results::{HandlerFault, Verdict};

@@ -14,13 +14,14 @@ use std::time::Duration;
 
 use framework::Address;
 use framework::model::Outbox;
+use framework::order;
+use framework::sorted::SortedMap;
 use framework::testing::{Links, Local, Payload, PendingTimer, Renamings};
 
 use super::components::for_each_bit;
 use super::outboxes::{Message, OutboxId};
 use super::resolve::WorkedOut;
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space, Transition};
-use crate::model::order;
 use crate::model::pool::Pool;
 use crate::model::state::State;
 use crate::settings::Settings;
@@ -86,7 +87,7 @@ pub(crate) struct Representative {
 impl Group {
     /// Returns `None` if the permutations do not form a group.
     fn new(places: Vec<Vec<usize>>) -> Option<Self> {
-        let numbers: BTreeMap<&[usize], u8> = order::inserted(places.iter().map(Vec::as_slice).zip(0..));
+        let numbers: SortedMap<&[usize], u8> = places.iter().map(Vec::as_slice).zip(0..).collect();
         let after_one = |first: &Vec<usize>| -> Option<Vec<u8>> {
             let both = |second: &Vec<usize>| first.iter().map(|place| second[*place]).collect::<Vec<usize>>();
             places.iter().map(|second| numbers.get(&both(second)[..]).copied()).collect()
@@ -264,7 +265,7 @@ fn is_same(links: Links, a: Option<&Transition>, b: Option<&Transition>) -> bool
 
 /// Returns the permutations of servers that may be alike: those of one type whose addresses differ in the number only.
 fn candidates(start: &State) -> Vec<Vec<usize>> {
-    let mut classes: BTreeMap<(&str, &str, usize), Vec<usize>> = BTreeMap::new();
+    let mut classes: SortedMap<(&str, &str, usize), Vec<usize>> = SortedMap::new();
     for (i, (address, local)) in start.addresses().iter().zip(&start.locals).enumerate() {
         if address.number().is_some() && local.node.as_worker().is_none() {
             // The first node of a type stands for it, because the order of `TypeId`s differs between builds.

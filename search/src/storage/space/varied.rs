@@ -1,8 +1,7 @@
 //! Finds the field with the most different values. If a search does not come to an end, that is most likely what grows.
 
-use std::collections::BTreeMap;
-
 use ahash::AHashSet;
+use framework::sorted::SortedMap;
 use framework::testing::Value;
 use tracefile::numbers::grouped;
 
@@ -23,7 +22,7 @@ struct Field {
 
 /// Returns the field with the most different values, and how far it has grown: `server1.log has up to 40 entries`.
 pub(crate) fn most_varied(space: &Space) -> Option<String> {
-    let mut fields: BTreeMap<String, Field> = BTreeMap::new();
+    let mut fields: SortedMap<String, Field> = SortedMap::new();
     for (node, address) in space.nodes.iter().zip(space.addresses.iter()) {
         let apart = node.locals.len().div_ceil(LOCALS_MAX).max(1);
         for entry in node.locals.iter().step_by(apart) {

@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use ahash::AHashMap;
 use framework::model::{Input, Local};
+use framework::order;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space};
-use crate::model::order;
 use crate::model::zone::{Guard, Timing, Zone};
 
 /// Values, numbered in the order in which they first occur.

@@ -1,12 +1,12 @@
 //! Checks new states against the predicates, and expanded ones for deadlock.
 
+use framework::order;
 use framework::testing::View;
 
 use super::Bfs;
 use super::expand::Output;
 use super::findings::{LevelFindings, keep_least};
 use crate::model::deadlock;
-use crate::model::order;
 use crate::storage::failure::Fallible;
 use crate::storage::space::ComponentId;
 use crate::storage::visited::{Moved, Shard, StateIndex, mix, state_index};

@@ -1,10 +1,10 @@
 //! The findings of a level, and the one that is reported.
 
+use framework::order;
 use serde::{Deserialize, Serialize};
 
 use super::expand::ViolatedStep;
 use super::storage::Storage;
-use crate::model::order;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{EventId, FaultKind};
 use crate::storage::visited::StateIndex;

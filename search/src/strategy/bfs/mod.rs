@@ -19,6 +19,7 @@ mod waiting;
 
 use std::ops::Range;
 
+use framework::order;
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
@@ -26,7 +27,6 @@ use self::expand::{Expander, Output};
 use self::findings::{LevelFindings, keep_least};
 use self::persistent::Outlook;
 use self::storage::Storage;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::storage::failure::{Fallible, IN_MEMORY};

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use framework::order;
+
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::peers::Peers;
@@ -209,7 +211,7 @@ impl<'s> Storage<'s> {
                 self.cut_off.push(state_index(number, record));
             }
         }
-        self.cut_off.sort_unstable();
+        order::sort(&mut self.cut_off);
         Ok(())
     }
 

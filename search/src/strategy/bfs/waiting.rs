@@ -1,9 +1,10 @@
 //! Takes the steps of a round that had to wait for a handler or a monitor to run.
 
+use framework::order;
+
 use super::Bfs;
 use super::expand::{Output, Waiting};
 use super::findings::LevelFindings;
-use crate::model::order;
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss};

@@ -5,9 +5,9 @@ pub(crate) mod memory;
 pub(crate) mod overtime;
 pub(crate) mod tally;
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use framework::sorted::SortedSet;
 use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
@@ -107,7 +107,7 @@ pub(crate) struct Engine<'s> {
     /// The changes to the tables since the last checkpoint, if the search writes any.
     pub(crate) learned: Option<Vec<Learned>>,
     /// The sentences on types that cannot be decoded, once the search has finished.
-    pub(crate) undecodable: BTreeSet<String>,
+    pub(crate) undecodable: SortedSet<String>,
     /// The numbers of components and messages that were already compared with those of other processes.
     compared: Vec<usize>,
 }
@@ -165,7 +165,7 @@ impl<'s> Engine<'s> {
             max_handler_calls: u64::MAX,
             until_reducible: false,
             learned: None,
-            undecodable: BTreeSet::new(),
+            undecodable: SortedSet::new(),
             compared: Vec::new(),
             settings,
         })

@@ -1,11 +1,9 @@
 //! The handlers, messages and timers of a search, counted by kind. A report derives from them what never happened.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::PendingTimer;
 
 use super::actions::Performed;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Coverage, HandlerCoverage};
 use crate::storage::space::Space;
@@ -15,13 +13,13 @@ use crate::storage::space::Space;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     /// By node, source and handler, the number of inputs on which the handler ran, and of those on which it had an effect.
-    pub(crate) runs: BTreeMap<(usize, usize, String), (u64, u64)>,
+    pub(crate) runs: SortedMap<(usize, usize, String), (u64, u64)>,
     /// By sender, receiver and kind, the number of different messages.
-    pub(crate) messages: BTreeMap<(usize, usize, String), u64>,
+    pub(crate) messages: SortedMap<(usize, usize, String), u64>,
     /// By node and kind, the number of different timers that were pending.
-    pub(crate) timers: BTreeMap<(usize, String), u64>,
+    pub(crate) timers: SortedMap<(usize, String), u64>,
     /// Messages to addresses that no node has: `Ping to server9`.
-    pub(crate) unknown_receivers: BTreeSet<String>,
+    pub(crate) unknown_receivers: SortedSet<String>,
     /// The actions that walks have performed.
     pub(crate) actions: Performed,
 }
@@ -48,7 +46,7 @@ impl Tally {
                 }
             }
             // A queue of timers stands in many locals; each timer counts once.
-            let mut pending: BTreeSet<&PendingTimer> = BTreeSet::new();
+            let mut pending: SortedSet<&PendingTimer> = SortedSet::new();
             for entry in &space.nodes[i].locals {
                 pending.extend(entry.local.timers.as_slice());
             }
@@ -82,7 +80,7 @@ impl Tally {
 
     /// Returns the part of a coverage report that follows from the counts.
     pub(crate) fn coverage(&self, start: &State) -> Coverage {
-        let mut handlers: BTreeMap<(&str, &str), (u64, u64)> = BTreeMap::new();
+        let mut handlers: SortedMap<(&str, &str), (u64, u64)> = SortedMap::new();
         for ((node, _, handler), (inputs, effective)) in &self.runs {
             let count = handlers.entry((start.local(*node).node.type_name(), handler)).or_default();
             *count = (count.0 + inputs, count.1 + effective);
@@ -103,7 +101,7 @@ impl Tally {
             silent.map(|(from, to, kind)| format!("{kind} from {} to {}", addresses[*from], addresses[*to]));
         Coverage {
             handlers: handlers.collect(),
-            never_delivered: order::inserted::<_, BTreeSet<String>>(silent).into_iter().collect(),
+            never_delivered: SortedSet::from_iter(silent).into_iter().collect(),
             unknown_receivers: self.unknown_receivers.iter().cloned().collect(),
             ..Coverage::default()
         }

@@ -6,10 +6,10 @@
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use crossbeam::channel::{self, Receiver, RecvTimeoutError, Sender};
 use supervisor::Stopwatch;
 
 use crate::model::audit;
+use crate::model::channel::{self, Receiver, RecvTimeoutError, Sender};
 use crate::model::pool::STACK_BYTES;
 use crate::strategy::engine::memory;
 

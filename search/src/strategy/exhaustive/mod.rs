@@ -11,10 +11,10 @@ mod sightings;
 mod suspects;
 pub(crate) mod weaker;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Instant;
 
+use framework::sorted::SortedSet;
 use serde::Serialize;
 
 pub use self::builder::BreadthFirst;
@@ -98,7 +98,7 @@ pub struct Searched {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
-    pub(crate) undecodable: BTreeSet<String>,
+    pub(crate) undecodable: SortedSet<String>,
     pub(crate) actions: Vec<ActionUse>,
     /// Whether it may have missed a deadlock, because a link can drop a message unseen, a crash before an idle write can prevent a
     /// send, an action is optional, or a step was excluded and not impossible.

@@ -3,7 +3,7 @@
 //! A proof on weaker links has seen all that can happen on the real ones, and perhaps more. The search on the real links has seen only
 //! what does happen, and perhaps less. Once it has every sighting of the proof, the coverage is therefore exact.
 
-use std::collections::BTreeSet;
+use framework::sorted::SortedSet;
 
 use crate::model::state::State;
 use crate::results::Coverage;
@@ -22,7 +22,7 @@ pub(super) enum Sighting {
     IgnoredField(String),
 }
 
-pub(super) type Sightings = BTreeSet<Sighting>;
+pub(super) type Sightings = SortedSet<Sighting>;
 
 /// Returns the sightings of a search so far.
 pub(super) fn of(engine: &Engine<'_>, start: &State) -> Sightings {

@@ -1,9 +1,10 @@
 //! The states from which a campaign restarts its walks: a shallow one for each abstract feature that it has seen.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ahash::AHashMap;
+use framework::order;
+use framework::sorted::SortedMap;
 use framework::testing::Shape;
 
 use super::tuning::TUNING;
@@ -63,7 +64,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 6],
+    shelves: [SortedMap<usize, Shelf<T>>; 6],
     cells: usize,
 }
 
@@ -113,8 +114,8 @@ impl<T> Archive<T> {
 
     /// Drops the costlier half of the states.
     pub(super) fn evict(&mut self) {
-        for Shelf { cells, places } in self.shelves.iter_mut().flat_map(BTreeMap::values_mut) {
-            cells.sort_by_key(Cell::cost);
+        for Shelf { cells, places } in self.shelves.iter_mut().flat_map(SortedMap::values_mut) {
+            order::sort_by_key(cells, Cell::cost);
             self.cells -= cells.drain(cells.len() / 2..).count();
             *places = cells.iter().map(|cell| cell.feature).zip(0..).collect();
         }

@@ -1,10 +1,11 @@
 //! Turns a stalled healing run into a short trace: a minimized prefix, and one round of the events that repeat.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use ahash::{AHashMap, AHashSet};
+use framework::order;
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::{Event, Guidance, Healing};
 
 use super::cursor::Cursor;
@@ -115,7 +116,7 @@ fn lasso(taken: &[Taken]) -> Option<(Vec<usize>, Vec<usize>)> {
     let steady = taken.iter().rposition(|step| step.sent_new).map_or(0, |last| last + 1);
     let half = Some(taken.len() / 2).filter(|half| steady <= *half)?;
     let (mut stem, mut round): (Vec<usize>, Vec<usize>) = ((0..steady).collect(), Vec::new());
-    for node in taken.iter().map(|taken| taken.step.node()).collect::<BTreeSet<_>>() {
+    for node in taken.iter().map(|taken| taken.step.node()).collect::<SortedSet<_>>() {
         let own: Vec<usize> = (steady..taken.len()).filter(|at| taken[*at].step.node() == node).collect();
         let (early, late) = own.split_at(own.partition_point(|at| *at < half));
         stem.extend(early);
@@ -128,8 +129,8 @@ fn lasso(taken: &[Taken]) -> Option<(Vec<usize>, Vec<usize>)> {
             round.extend(cycle.iter().filter(matters));
         }
     }
-    stem.sort_unstable();
-    round.sort_unstable();
+    order::sort(&mut stem);
+    order::sort(&mut round);
     Some((without_detours(taken, stem), round))
 }
 
@@ -148,7 +149,7 @@ fn fair_cycle<'s>(taken: &[Taken], steps: &'s [usize]) -> Option<(&'s [usize], &
 
 /// Drops the steps that bring a node back to an earlier local state without sending anything new.
 fn without_detours(taken: &[Taken], steps: Vec<usize>) -> Vec<usize> {
-    let mut kept = BTreeSet::new();
+    let mut kept = SortedSet::new();
     let mut silent: AHashMap<usize, Vec<usize>> = AHashMap::new();
     for at in steps {
         let recent = silent.entry(taken[at].step.node()).or_default();
@@ -169,10 +170,10 @@ fn without_detours(taken: &[Taken], steps: Vec<usize>) -> Vec<usize> {
 
 /// Names the handlers that run most often.
 fn most_frequent(events: impl Iterator<Item = Event>) -> String {
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut counts: SortedMap<String, usize> = SortedMap::new();
     events.for_each(|event| *counts.entry(event.handler()).or_default() += 1);
     let mut handlers: Vec<&str> = counts.keys().map(String::as_str).collect();
-    handlers.sort_by_key(|handler| std::cmp::Reverse(counts[*handler]));
+    order::sort_by_key(&mut handlers, |handler| std::cmp::Reverse(counts[*handler]));
     handlers.truncate(5);
     handlers.join(", ")
 }

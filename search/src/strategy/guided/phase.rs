@@ -3,6 +3,7 @@
 //! Uniform walks fire timers so often that leaders rarely get anything done. Here messages in flight come first, and a timer
 //! mostly fires when the network is idle.
 
+use framework::order;
 use framework::testing::PendingTimer;
 
 use super::cursor::Cursor;
@@ -126,7 +127,7 @@ pub(super) fn partition(
     let mut connected = vec![true; cursor.walker.world.len()];
     for mut servers in cursor.groups.iter().cloned() {
         cursor.walker.random.shuffle(&mut servers);
-        servers.sort_by_key(|server| Some(*server) != focus);
+        order::sort_by_key(&mut servers, |server| Some(*server) != focus);
         let count = cursor.walker.random.pick(&counts(servers.len()));
         servers.into_iter().skip(count).for_each(|server| connected[server] = false);
     }

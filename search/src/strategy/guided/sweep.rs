@@ -1,6 +1,8 @@
 //! Tries old messages systematically. A walk would rarely draw the one stale message that a node mishandles, at the one moment
 //! when that matters.
 
+use framework::order;
+
 use super::cursor::{Cursor, Impact};
 use super::tuning::TUNING;
 use crate::strategy::walk::table::Move;
@@ -15,7 +17,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
     let before = cursor.walker.random.percent(TUNING.undo_sweep).then(|| cursor.save());
     let mut old = draw(cursor, |_, message| message.node() == node);
     // Requests create the state that a stale reply may then complete.
-    old.sort_by_key(|message| !cursor.is_client(message.from()));
+    order::sort_by_key(&mut old, |message| !cursor.is_client(message.from()));
     let mut absorbed = false;
     for message in old {
         match cursor.preview(message)? {

@@ -1,10 +1,8 @@
 //! The obstacles to every goal: messages and timers held back by the settings, and handlers that never ran.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::{Delivery, Event, NextCommand};
 
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::Coverage;
 use crate::results::missed::{Held, Obstacles};
@@ -37,16 +35,14 @@ impl Obstacles {
 
     fn look_at_messages(&mut self, tally: &Tally, delivery: &Delivery, start: &State, coverage: &Coverage) {
         let addresses = start.addresses();
-        let mut held = BTreeSet::new();
+        let mut held = SortedSet::new();
         for (from, sender) in addresses.iter().enumerate() {
             for (to, receiver) in addresses.iter().enumerate() {
                 if delivery.may_deliver(*sender, *receiver) {
                     continue;
                 }
-                let all = (from, to, String::new())..(from, to + 1, String::new());
-                let kinds: BTreeMap<String, u64> = order::inserted(
-                    tally.messages.range(all).map(|((.., kind), count)| (kind.clone(), *count)),
-                );
+                let on_link = tally.messages.iter().filter(|(key, _)| (key.0, key.1) == (from, to));
+                let kinds = SortedMap::from_iter(on_link.map(|((.., kind), count)| (kind.clone(), *count)));
                 held.extend(kinds.keys().map(|kind| format!("{kind} from {sender} to {receiver}")));
                 if !kinds.is_empty() {
                     self.held_messages.push(Held::new(format!("{sender} → {receiver}"), kinds));
@@ -60,7 +56,7 @@ impl Obstacles {
     fn look_at_timers(&mut self, tally: &Tally, delivery: &Delivery, start: &State) {
         let addresses = start.addresses();
         for (i, address) in addresses.iter().enumerate() {
-            let pending = tally.timers.range((i, String::new())..(i + 1, String::new()));
+            let pending = tally.timers.iter().filter(|((node, _), _)| *node == i);
             let kinds = pending.map(|((_, kind), count)| (kind.clone(), *count));
             if delivery.may_fire(*address) {
                 let fired =
@@ -68,7 +64,7 @@ impl Obstacles {
                 let silent = kinds.filter(|(kind, _)| !fired(kind));
                 self.never_fired.extend(silent.map(|(kind, _)| format!("{kind} of {address}")));
             } else {
-                let kinds: BTreeMap<String, u64> = order::inserted(kinds);
+                let kinds = SortedMap::from_iter(kinds);
                 if !kinds.is_empty() {
                     self.held_timers.push(Held::new(address.to_string(), kinds));
                 }
@@ -104,7 +100,7 @@ impl Earlier {
 fn never<'a>(declared: &[&str], occurred: impl Iterator<Item = &'a str>) -> Vec<String> {
     // Client workers have a timer of their own.
     let workers = std::any::type_name::<NextCommand>();
-    let occurred: BTreeSet<&str> = order::inserted(
+    let occurred = SortedSet::from_iter(
         occurred.filter(|kind| declared.contains(kind) || !workers.ends_with(&format!("::{kind}"))),
     );
     if occurred.iter().any(|kind| !declared.contains(kind)) {

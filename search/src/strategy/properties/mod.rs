@@ -7,11 +7,11 @@
 mod memory;
 mod table;
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use framework::Address;
+use framework::sorted::SortedSet;
 use framework::testing::{Event, Outcome, Parts, Predicate, ReadSet, Source, Step, View};
 use serde::{Deserialize, Serialize};
 
@@ -125,7 +125,7 @@ pub(crate) struct Properties<'s> {
     /// Whether the search has met a predicate that is known to end the process. After that, no predicate is evaluated.
     over: AtomicBool,
     /// The names of the predicates that have read the network, if a reduction needs to know.
-    pub(crate) network_readers: Option<Mutex<BTreeSet<String>>>,
+    pub(crate) network_readers: Option<Mutex<SortedSet<String>>>,
     /// Whether any has.
     pub(crate) has_read_network: AtomicBool,
 }

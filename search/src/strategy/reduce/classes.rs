@@ -14,9 +14,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ahash::{AHashMap, AHashSet};
+use framework::order;
 
 use super::effects::{Cause, Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
-use crate::model::order;
 use crate::storage::space::Space;
 
 /// The knowledge about a message at a later local state.

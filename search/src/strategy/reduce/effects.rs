@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use framework::order;
 use serde::{Deserialize, Serialize};
 
 use super::lossy::LinkKinds;
 use super::speculation::Speculation;
 use super::stop::Stop;
-use crate::model::order;
 use crate::storage::peers::Peers;
 use crate::storage::space::{ComponentId, EventId, Fault, Miss, Space};
 use crate::strategy::engine::Engine;

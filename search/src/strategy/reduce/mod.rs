@@ -32,6 +32,7 @@ mod stop;
 
 use std::sync::{Mutex, PoisonError};
 
+use framework::order;
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
@@ -46,7 +47,6 @@ use self::lossy::Lossy;
 use self::lossy::inclusion::Placed;
 use self::round::{Admitted, Candidate, Hit, Unseen, Worker};
 pub(crate) use self::stop::Stop;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::storage::peers::{Lost, Peers, Share};

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use framework::sorted::SortedMap;
 use framework::testing::Links;
 
 use super::random::Random;
@@ -43,7 +44,7 @@ pub(crate) struct FairRun {
     agenda: BTreeMap<(Duration, bool, u64), Move>,
     added: u64,
     now: Duration,
-    clocks: BTreeMap<usize, OwnClock>,
+    clocks: SortedMap<usize, OwnClock>,
     /// For each node, its timers on the agenda: the first of its queue.
     scheduled: Vec<Vec<Move>>,
     links: Links,
@@ -64,7 +65,7 @@ impl FairRun {
             agenda: BTreeMap::new(),
             added: 0,
             now: Duration::ZERO,
-            clocks: BTreeMap::new(),
+            clocks: SortedMap::new(),
             links: world.rules.links,
             random: Random::new(seed),
             events: 0,

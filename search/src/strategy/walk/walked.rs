@@ -1,8 +1,8 @@
 //! The results of probes, and their sum in the order of the probes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::{Event, ReadSet};
 
 use super::survey::Survey;
@@ -69,7 +69,7 @@ pub(crate) struct Walked {
     /// For each node the largest local of those that are suspiciously large.
     pub(crate) largest: Vec<Option<Subject>>,
     /// Handlers that were not run because they end the process.
-    pub(crate) passed_over: BTreeSet<String>,
+    pub(crate) passed_over: SortedSet<String>,
     /// The most bytes that a probe used at its end.
     pub(crate) bytes: u64,
     pub(crate) survey: Survey,
@@ -121,12 +121,12 @@ pub(crate) struct Sum {
     /// Whether the number of probes has no limit.
     endless: bool,
     next: u64,
-    waiting: BTreeMap<u64, Walked>,
+    waiting: SortedMap<u64, Walked>,
 }
 
 impl Sum {
     pub(crate) fn new(all: Walked, states_max: u64, endless: bool) -> Self {
-        Self { all, cut: None, states_max, endless, next: 0, waiting: BTreeMap::new() }
+        Self { all, cut: None, states_max, endless, next: 0, waiting: SortedMap::new() }
     }
 
     /// Returns the states that are left.

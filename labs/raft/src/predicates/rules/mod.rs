@@ -21,8 +21,7 @@ mod terms;
 mod unwritten;
 mod values;
 
-use std::collections::BTreeSet;
-
+use framework::sorted::SortedSet;
 use framework::testing::predicate::{Breach, Execution, Rule};
 use framework::testing::{Envelope, Payload, Value, View};
 use framework::{Address, Node};
@@ -118,7 +117,7 @@ impl<'a> Servers<'_, 'a> {
         let own = |number: usize| {
             self.path.after(number).envelopes().into_iter().filter(move |sent| sent.from == node)
         };
-        let old: BTreeSet<Envelope> = own(number - 1).collect();
+        let old: SortedSet<Envelope> = own(number - 1).collect();
         own(number).filter(|sent| !old.contains(sent)).collect()
     }
 

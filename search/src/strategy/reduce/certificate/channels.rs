@@ -2,8 +2,7 @@
 //!
 //! An atom is one message, or a star: any sequence of some messages. A duplicating link holds only stars.
 
-use std::collections::BTreeMap;
-
+use framework::sorted::SortedMap;
 use framework::testing::Links;
 
 /// A part of a queue. It holds messages, or their classes.
@@ -29,7 +28,7 @@ impl Channel {
 
 /// A network.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Channels(pub(super) BTreeMap<Channel, Vec<Atom>>);
+pub(super) struct Channels(pub(super) SortedMap<Channel, Vec<Atom>>);
 
 impl Channels {
     pub(super) fn queue(&mut self, channel: Channel) -> &mut Vec<Atom> {
