@@ -198,22 +198,14 @@ impl Lab for Raft {
         Some(responses_linearizable(said))
     }
 
+    // Inline methods are compiled with the driver that calls them, so the suites of other parts do not wait for part 9's instances.
+    #[inline]
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         if has_leases(options) == Ok(true) {
             return lease_guidance::<Leased>(&Group::of(system).with_members(members));
         }
-        let group: Group<RaftServer> = Group::of(system).with_members(members);
-        let has_clients = group.addresses().count() < system.len();
-        let admin = options.own.get("admin").map_or("", String::as_str);
-        // Later parts can be solved without part 7.
-        let must_stay =
-            options.own("check-quorum") == Ok(true) && matches!(part(options), Ok(None | Some(7)));
-        match (has_clients, members_stay(admin) && must_stay) {
-            (true, true) => group.stable_guidance(),
-            (true, false) => group.guidance(),
-            (false, _) => group.election_guidance(),
-        }
+        guidance(&Group::of(system).with_members(members), options, system)
     }
 
     fn vary(
@@ -225,22 +217,46 @@ impl Lab for Raft {
         crate::drawn::options(given, number, below)
     }
 
+    #[inline]
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         if has_leases(options) == Ok(true) {
             return lease_rules::<Leased>(&Group::of(system).with_members(members));
         }
-        Group::<RaftServer>::of(system).with_members(members).rules()
+        rules(&Group::of(system).with_members(members))
     }
 
+    #[inline]
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
         if !has_leases(options)? {
-            return scenario(&Handout, options);
+            return plain_scenario(options);
         }
         let mut scenario = scenario(&Leased, options)?;
         scenario.system.set_drift(CLOCK_DRIFT);
         Ok(scenario)
     }
+}
+
+// The next three are neither generic nor inline, so that the driver and all suites share their instances.
+
+fn guidance(group: &Group<RaftServer>, options: &LabOptions, system: &System) -> Guidance {
+    let has_clients = group.addresses().count() < system.len();
+    let admin = options.own.get("admin").map_or("", String::as_str);
+    // Later parts can be solved without part 7.
+    let must_stay = options.own("check-quorum") == Ok(true) && matches!(part(options), Ok(None | Some(7)));
+    match (has_clients, members_stay(admin) && must_stay) {
+        (true, true) => group.stable_guidance(),
+        (true, false) => group.guidance(),
+        (false, _) => group.election_guidance(),
+    }
+}
+
+fn rules(group: &Group<RaftServer>) -> Vec<Rule> {
+    group.rules()
+}
+
+fn plain_scenario(options: &LabOptions) -> Result<Scenario, String> {
+    scenario(&Handout, options)
 }
 
 /// Returns whether the servers are those of part 9. Traces and clusters that were stored before that part lack its option.
