@@ -225,7 +225,7 @@ fn demo(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return ExitCode::Usage;
         }
     };
-    match launch::build(&workspace, Program::Example("demo"), console) {
+    match launch::build(&workspace, Program::Demo, console) {
         Ok(driver) => supervise::run(&driver, &Vec::from_iter(path), console),
         Err(code) => code,
     }

@@ -3,10 +3,10 @@
 
 mod packages;
 
-use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 use portable::os::{files, process};
 use shell::cargo::{self, Diagnostics};
@@ -20,6 +20,9 @@ const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
 
 /// The optimized profile.
 const RELEASE: &[&str] = &["--release"];
+
+/// The usual profile with an unoptimized engine, which compiles in a quarter of the time.
+const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.search.opt-level=0"];
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
@@ -177,12 +180,34 @@ pub(crate) fn become_program(program: &Path, args: &[OsString], console: &mut Co
 pub(crate) enum Program<'a> {
     /// A binary.
     Binary(&'a str),
-    /// An example.
-    Example(&'a str),
+    /// The driver of the demo.
+    Demo,
     /// A driver, a prover or a benchmark.
     OfLab(&'a LabProgram),
     /// A binary that is compiled only when it is wanted, in a package of the same name.
     Wanted(&'a str),
+}
+
+/// Returns the profile of the demo. It is a newcomer's first command, and its search is too small to repay the optimization of the engine.
+fn demo_profile(console: &mut Console<'_>) -> &'static [&'static str] {
+    let has_engine =
+        env::current_exe().is_ok_and(|program| has_optimized_engine(&program.with_file_name("deps")));
+    if PROFILE == RELEASE || has_engine {
+        return PROFILE;
+    }
+
+    let note =
+        "note: to start sooner, the demo uses an unoptimized engine until you first run a test or a search";
+    let _closed = writeln!(console.err, "{note}");
+    QUICK_ENGINE
+}
+
+/// Returns whether a folder of compiled crates has the library of suites or of drivers. Both need the optimized engine.
+fn has_optimized_engine(folder: &Path) -> bool {
+    fs::read_dir(folder).into_iter().flatten().flatten().any(|file| {
+        let name = file.file_name().to_string_lossy().into_owned();
+        name.ends_with(".rlib") && (name.starts_with("libtestkit-") || name.starts_with("libdriver-"))
+    })
 }
 
 /// Builds a program of the workspace and returns its path.
@@ -197,14 +222,14 @@ pub(crate) fn build(
 ) -> Result<PathBuf, ExitCode> {
     let (kind, folder, name, profile) = match program {
         Program::Binary(name) => ("--bin", "", name, PROFILE),
-        Program::Example(name) => ("--example", "examples", name, PROFILE),
+        Program::Demo => ("--example", "examples", "demo", demo_profile(console)),
         Program::OfLab(program) => {
             ("--bin", "", &*program.name, if program.release { RELEASE } else { PROFILE })
         }
         Program::Wanted(name) => ("--bin", "", name, PROFILE),
     };
     // Cargo is silent if the program was compiled before; the first time it shows its progress.
-    let built = if profile.is_empty() { "debug" } else { "release" };
+    let built = if profile == RELEASE { "release" } else { "debug" };
     let compiled =
         workspace.root.join("target").join(built).join(folder).join(files::program_file(name)).exists();
     let mut command = cargo::command(&console.here);

@@ -1,4 +1,4 @@
-//! The announcement of a slow build, with a script in the place of cargo.
+//! The builds that the command starts, with a script in the place of cargo.
 #![cfg(all(test, unix))]
 
 use std::fs;
@@ -23,4 +23,27 @@ fn a_build_is_announced_while_it_runs() {
     fs::remove_file(cargo).unwrap();
     lab.wait().unwrap();
     assert_eq!(first.unwrap().unwrap(), "compiling `coverage` ...");
+}
+
+#[test]
+fn the_demo_waits_for_no_optimization_unless_that_is_done() {
+    // Beside the program, so that it can be linked: a copy may still be open for writing when it starts.
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let lab = dir.path().join("lab");
+    fs::hard_link(env!("CARGO_BIN_EXE_lab"), &lab).unwrap();
+    fs::write(dir.path().join("build"), "echo \"$@\" > arguments; exit 1").unwrap();
+    fs::create_dir(dir.path().join("deps")).unwrap();
+
+    // As cargo, the shell takes the word `build` for its script.
+    let arguments = || {
+        Command::new(&lab).arg("demo").env("CARGO", "/bin/sh").current_dir(dir.path()).output().unwrap();
+        fs::read_to_string(dir.path().join("arguments")).unwrap()
+    };
+
+    // An editor's check leaves only metadata.
+    fs::write(dir.path().join("deps/libtestkit-0.rmeta"), "").unwrap();
+    assert_eq!(arguments().contains("search.opt-level=0"), cfg!(debug_assertions));
+
+    fs::write(dir.path().join("deps/libtestkit-0.rlib"), "").unwrap();
+    assert!(!arguments().contains("opt-level"));
 }
