@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use clap::Command;
 use shell::{Console, ExitCode};
 
+#[cfg(feature = "student")]
 use crate::student::{choose, submit, update, watch};
 use crate::{explore, export, show};
 
@@ -25,9 +26,13 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
         Some(("show", matches)) => show::run(matches, console),
         Some(("export", matches)) => export::run(matches, console),
         Some(("replay", matches)) => explore::run_replay(matches, console),
+        #[cfg(feature = "student")]
         Some(("submit", matches)) => submit::run(matches, console),
+        #[cfg(feature = "student")]
         Some(("update", matches)) => update::run(matches, console),
+        #[cfg(feature = "student")]
         Some(("choose", matches)) => choose::run(matches, console),
+        #[cfg(feature = "student")]
         Some(("watch", matches)) => watch::run(matches, console),
         _ => {
             console.error(
@@ -40,20 +45,28 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
 
 /// The command line of these commands.
 pub fn definition() -> Command {
+    let commands = [
+        #[cfg(feature = "student")]
+        watch::definition(),
+        show::definition(),
+        export::definition(),
+        explore::explore_definition(),
+        explore::replay_definition(),
+        #[cfg(feature = "student")]
+        submit::definition(),
+        #[cfg(feature = "student")]
+        update::definition(),
+        #[cfg(feature = "student")]
+        choose::definition(),
+    ];
+
     Command::new("lab")
         .bin_name(shell::program())
         .no_binary_name(true)
         .max_term_width(100)
         .subcommand_required(true)
         .arg_required_else_help(true)
-        .subcommand(watch::definition())
-        .subcommand(show::definition())
-        .subcommand(export::definition())
-        .subcommand(explore::explore_definition())
-        .subcommand(explore::replay_definition())
-        .subcommand(submit::definition())
-        .subcommand(update::definition())
-        .subcommand(choose::definition())
+        .subcommands(commands)
 }
 
 #[cfg(test)]
