@@ -17,6 +17,7 @@ use crate::markers::{self, Applied, Skeleton};
 use crate::pages;
 use crate::plan::{Fate, Plan};
 use crate::tree::{File, Tree};
+use crate::unit_tests;
 
 /// A new handout, and how it was made.
 #[derive(Debug)]
@@ -130,6 +131,10 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
     }
     if !errors.is_empty() {
         bail!("{}", errors.join("\n"));
+    }
+    for path in unit_tests::remove(&mut tree)? {
+        skeletons.remove(&path);
+        left_out.insert(path, "unit tests of the tools stay".to_owned());
     }
     manifest::edit(&mut tree)?;
     pages::unlink(&mut tree, &left_out)?;

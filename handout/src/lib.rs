@@ -10,6 +10,7 @@
 //! |---|---|
 //! | the markers of solutions | `markers.rs` |
 //! | the choice of files for students | `plan.rs`, from what `labs.rs` reads in the manifests, and `manifest.rs` for manifests that name only these |
+//! | leaving out the tools' own tests | `unit_tests.rs` |
 //! | `HANDOUT.json`, results, updates | the crate `format`; `description.rs` describes a new handout |
 //! | files for students besides the sources | `template/` |
 //! | the tests that pass without any work | `passes-on-skeleton.txt` |
@@ -54,6 +55,7 @@ mod sandbox;
 mod steps;
 mod suite;
 mod tree;
+mod unit_tests;
 mod update;
 
 /// Runs the command in the program's arguments. The exit code is 0 for success, 1 for a failure (a check failed, a bug survived),

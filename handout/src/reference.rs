@@ -8,6 +8,7 @@ use crate::markers::{self, Applied};
 use crate::pages;
 use crate::plan::{Fate, Plan};
 use crate::tree::Tree;
+use crate::unit_tests;
 
 /// Returns the handout with all solutions in it, as a student with the reference's code would have it.
 ///
@@ -22,6 +23,10 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
         if path.ends_with(".md")
             && given == pages::unlinked(path, &skeleton.text, &handout.tree, &handout.left_out)
         {
+            given = &skeleton.text;
+        }
+        // Likewise, the tools lose their unit tests.
+        if unit_tests::is_source_of_tool(path) && given == unit_tests::split(&skeleton.text).code {
             given = &skeleton.text;
         }
         let text = skeleton.restore(given).map_err(|what| anyhow!("{path}: {what}"))?;
