@@ -189,7 +189,7 @@ fn entries(table: &Item) -> impl Iterator<Item = (&str, &Item)> {
 }
 
 /// The package that a file belongs to: the one with the longest folder.
-fn owner<'a>(file: &str, packages: &'a [String]) -> Option<&'a str> {
+pub(crate) fn owner<'a>(file: &str, packages: &'a [String]) -> Option<&'a str> {
     let inside =
         |package: &&String| file.strip_prefix(package.as_str()).is_some_and(|rest| rest.starts_with('/'));
     packages.iter().filter(inside).max_by_key(|package| package.len()).map(String::as_str)

@@ -52,7 +52,7 @@ fn has_folder<T>(files: &BTreeMap<String, T>, folder: &str) -> bool {
 }
 
 /// Replaces `[words](target)` by `words` for some targets.
-fn without_links(text: &str, meant: impl Fn(&str) -> bool) -> String {
+pub(crate) fn without_links(text: &str, meant: impl Fn(&str) -> bool) -> String {
     let mut edited = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("](") {

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::generate::NewHandout;
 use crate::markers::mentions_marker;
 use crate::tree::Tree;
 
@@ -59,11 +58,20 @@ fn lines(source: &Tree) -> Lines<'_> {
 }
 
 /// Returns everything in the handout that must not be there, in words.
-pub(crate) fn find(handout: &NewHandout, source_root: &str) -> Vec<String> {
-    let lines = lines(&handout.source);
+///
+/// The lines in `released` are meant to be there. They excuse an equal line of a page or a snapshot, but none of Rust.
+pub(crate) fn find(
+    handout: &Tree,
+    source: &Tree,
+    released: &BTreeSet<&str>,
+    source_root: &str,
+) -> Vec<String> {
+    let mut lines = lines(source);
+    lines.secret.retain(|(line, path, _)| path.ends_with(".rs") || !released.contains(line));
+
     let mut found = Vec::new();
     let mut handed_out = BTreeSet::new();
-    for (path, file) in &handout.tree.0 {
+    for (path, file) in &handout.0 {
         if path.split('/').any(|piece| piece == ".git")
             || path.ends_with(".patch")
             || path.starts_with("handout/") && !path.starts_with(FORMAT)
@@ -102,7 +110,7 @@ mod tests {
 
     use super::*;
     use crate::fixture;
-    use crate::generate;
+    use crate::generate::{self, NewHandout};
 
     fn handout() -> NewHandout {
         generate::build(fixture::course().path(), &Selection::default()).unwrap()
@@ -112,14 +120,17 @@ mod tests {
     fn a_handout_leaks_nothing() {
         let handout = handout();
         assert!(secret_lines(&handout.source) > 5);
-        assert_eq!(find(&handout, "/no/such/path"), Vec::<String>::new());
+        assert_eq!(
+            find(&handout.tree, &handout.source, &BTreeSet::new(), "/no/such/path"),
+            Vec::<String>::new()
+        );
     }
 
     /// Returns the findings after a change to a handout.
     fn after(change: impl FnOnce(&mut NewHandout)) -> String {
         let mut handout = handout();
         change(&mut handout);
-        find(&handout, "/srv/course").join("\n")
+        find(&handout.tree, &handout.source, &BTreeSet::new(), "/srv/course").join("\n")
     }
 
     #[test]

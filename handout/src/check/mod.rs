@@ -1,6 +1,6 @@
 //! Validates that a handout is complete and leaks no solution.
 
-mod leaks;
+pub(crate) mod leaks;
 mod shared;
 mod skeleton;
 mod vendored;
@@ -66,7 +66,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         Ok(String::new())
     });
     report.step("no solution, marker, instructors' file or history is in it", || {
-        let found = leaks::find(&handout, &root.to_string_lossy());
+        let found = leaks::find(&handout.tree, &handout.source, &BTreeSet::new(), &root.to_string_lossy());
         if !found.is_empty() {
             bail!("{}", found.join("\n"));
         }
