@@ -9,12 +9,16 @@ use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
 use trace::titles::Names;
 
-/// The prefix that packaging gives to the names of the inner crates.
+/// The prefix of the inner crates' names in the public checker.
 pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
 
+/// Returns the prefix of the inner crates' names in this build.
+pub(crate) fn own_prefix() -> &'static str {
+    if shell::PACKAGE.starts_with(PACKAGE_PREFIX) { PACKAGE_PREFIX } else { "" }
+}
+
 /// Returns the profile for a project's manifest. Cargo ignores the profiles of dependencies.
-pub(crate) fn profile(is_package: bool) -> String {
-    let prefix = if is_package { PACKAGE_PREFIX } else { "" };
+pub(crate) fn profile(prefix: &str) -> String {
     format!(
         "[profile.dev]\n\
          opt-level = 2\n\
@@ -40,7 +44,7 @@ pub(crate) fn warn_if_unoptimized() {
                 io::stderr(),
                 "warning: everyorder is not optimized, so searches are several times slower.\n\
                  Use `--release`, or add this to the workspace's Cargo.toml:\n\n{}",
-                profile(env!("IS_PACKAGE") == "true")
+                profile(own_prefix())
             );
         });
     }

@@ -52,6 +52,7 @@ pub(super) fn definition() -> Command {
     let valued = |name, value| Arg::new(name).long(name).value_name(value);
     let name = Arg::new("name").value_name("NAME").required(true).value_parser(value_parser!(PathBuf));
     let path = valued("path", "DIR").value_parser(value_parser!(PathBuf)).conflicts_with_all(["git", "rev"]);
+    let registry = valued("registry", "NAME").conflicts_with_all(["git", "rev", "path"]);
     Command::new("new")
         .about("Create a project with a small protocol and a bug to find")
         .after_help("By default, the project depends on the source from which this command was installed.")
@@ -60,15 +61,17 @@ pub(super) fn definition() -> Command {
         .arg(valued("git", "URL").help("Depend on everyorder in this repository"))
         .arg(valued("rev", "COMMIT").requires("git").help("The commit of that repository"))
         .arg(path.help("Depend on everyorder in this checkout or unpacked package"))
+        .arg(registry.help("Depend on everyorder in this registry, such as `crates-io`"))
 }
 
 pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let folder: &PathBuf = matches.get_one("name").expect("it is required");
     let text = |name| matches.get_one::<String>(name).map(String::as_str);
-    let source = match (text("git"), matches.get_one::<PathBuf>("path")) {
-        (Some(url), _) => Ok(Source::git(url, text("rev"))),
-        (None, Some(path)) => Source::path(path),
-        (None, None) => Source::of_this_program(),
+    let source = match (text("git"), matches.get_one::<PathBuf>("path"), text("registry")) {
+        (Some(url), _, _) => Ok(Source::git(url, text("rev"))),
+        (_, Some(path), _) => Source::path(path),
+        (_, _, Some(name)) => Source::registry(name),
+        (None, None, None) => Source::of_this_program(),
     };
     let template = if matches.get_flag("async") { &TICKET } else { &LOCK };
     let created = source.and_then(|source| {
@@ -108,27 +111,50 @@ fn name<'a>(folder: &'a Path, template: &Template) -> Result<&'a str, String> {
     Ok(name)
 }
 
-fn create(folder: &Path, name: &str, Source { keys, patch }: &Source, template: &Template) -> io::Result<()> {
-    let prefix = if patch.is_empty() { "" } else { PACKAGE_PREFIX };
+/// Returns the profile of a project whose inner crates have this prefix.
+fn profile_of(template: &Template, prefix: &str) -> String {
     let optimized: String =
         template.optimized.iter().map(|name| format!("{prefix}{name}.opt-level = 2\n")).collect();
+    profile(prefix) + &optimized + template.profile
+}
+
+/// Returns the profile with both names of each inner crate. Cargo warns of unused names in a manifest, but not in its configuration.
+fn profile_of_either(template: &Template) -> String {
+    let prefixed = profile_of(template, PACKAGE_PREFIX);
+    let inner: String =
+        prefixed.split_inclusive('\n').filter(|line| line.starts_with(PACKAGE_PREFIX)).collect();
+    format!("{}# The same crates in the public checker.\n{inner}", profile_of(template, ""))
+}
+
+fn create(folder: &Path, name: &str, source: &Source, template: &Template) -> io::Result<()> {
+    let mut config = Vec::from_iter(template.config.map(str::to_owned));
+    let profile = match source.prefix {
+        Some(prefix) => profile_of(template, prefix),
+        None => {
+            config.push(profile_of_either(template));
+            "# That profile is in .cargo/config.toml, since the crates' names depend on the repository.\n"
+                .to_owned()
+        }
+    };
+
     // Its version differs from ours: a lock file cannot have two local packages with the same name and version.
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,
-        keys = format!("{keys}{}", template.features),
+        keys = format!("{}{}", source.keys, template.features),
         dependencies = template.dependencies,
-        profile = profile(!patch.is_empty()) + &optimized + template.profile,
-        patch = patch
+        profile = profile,
+        patch = source.patch
     );
     let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));
     let protocol = template.protocol.replace(&format!("\"{}\"", template.service), &format!("\"{name}\""));
+
     // Fails if the folder exists, so nothing is overwritten.
     fs::create_dir(folder)?;
     fs::create_dir(folder.join("src"))?;
-    if let Some(config) = template.config {
+    if !config.is_empty() {
         fs::create_dir(folder.join(".cargo"))?;
-        fs::write(folder.join(".cargo/config.toml"), config)?;
+        fs::write(folder.join(".cargo/config.toml"), config.join("\n"))?;
     }
     let files = [
         ("Cargo.toml", &*manifest),

@@ -5,7 +5,11 @@ use std::{env, fs};
 
 use serde_json::Value;
 
-use crate::notices::PACKAGE_PREFIX;
+use crate::notices::{PACKAGE_PREFIX, own_prefix};
+
+/// The indexes by which cargo records crates.io, also if a mirror replaces it.
+const CRATES_IO: [&str; 2] =
+    ["https://github.com/rust-lang/crates.io-index", "sparse+https://index.crates.io/"];
 
 /// The parts of a manifest that name a source.
 pub(super) struct Source {
@@ -13,68 +17,114 @@ pub(super) struct Source {
     pub(super) keys: String,
     /// A `[patch]` table if the source is a package, or nothing.
     pub(super) patch: String,
+    /// The prefix of the inner crates' names, unless only a download would show it.
+    pub(super) prefix: Option<&'static str>,
 }
 
 impl Source {
+    /// A repository, which may hold the whole project or the public checker.
     pub(super) fn git(url: &str, rev: Option<&str>) -> Self {
         let rev = rev.map(|rev| format!(", rev = {}", string(rev))).unwrap_or_default();
-        Self { keys: format!("git = {}{rev}", string(url)), patch: String::new() }
+        Self { keys: format!("git = {}{rev}", string(url)), patch: String::new(), prefix: None }
     }
 
-    /// A checkout, the crate's folder in one, or its unpacked package.
+    /// A registry, by its name in cargo's configuration.
+    pub(super) fn registry(name: &str) -> Result<Self, String> {
+        if name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_') {
+            return Err(format!(
+                "`{name}` is not the name of a registry; give `crates-io`, or a name from cargo's configuration"
+            ));
+        }
+
+        let key = if name == "crates-io" { String::new() } else { format!(", registry = {}", string(name)) };
+        Ok(Self::published(&key))
+    }
+
+    /// The registry that this further key names, or crates.io without one.
+    fn published(key: &str) -> Self {
+        // No published crate has the version of the project's own workspace.
+        let version = if own_prefix().is_empty() { "*" } else { env!("CARGO_PKG_VERSION") };
+        Self {
+            keys: format!("version = \"{version}\"{key}"),
+            patch: String::new(),
+            prefix: Some(PACKAGE_PREFIX),
+        }
+    }
+
+    /// A checkout of the project or of the public checker, the crate's folder in one, or its unpacked package.
     pub(super) fn path(given: &Path) -> Result<Self, String> {
-        let is_crate = |dir: &Path| {
-            fs::read_to_string(dir.join("Cargo.toml"))
-                .is_ok_and(|text| text.contains("\nname = \"everyorder\""))
-        };
-        let folder =
-            [given.join("visualizer/everyorder"), given.to_owned()].into_iter().find(|dir| is_crate(dir));
+        let folders = [given.join("visualizer/everyorder"), given.to_owned()];
+        let folder = folders.into_iter().find(|dir| has_package(dir, "everyorder"));
         let folder = folder.and_then(|dir| portable::os::files::canonical(&dir).ok()).ok_or_else(|| {
             format!(
-                "`{}` does not contain everyorder; name its source with `--git URL` or `--path DIR`",
+                "`{}` does not contain everyorder; name its source with `--git URL`, `--path DIR` or `--registry NAME`",
                 given.display()
             )
         })?;
-        let mut patch = String::new();
-        if folder.join("Cargo.toml.orig").is_file() {
-            patch.push_str("\n# These packages are not published.\n[patch.crates-io]\n");
-            for name in inner_packages(&folder)? {
-                let package = folder.with_file_name(format!("{name}-{}", env!("CARGO_PKG_VERSION")));
-                if !package.is_dir() {
-                    return Err(format!(
-                        "`{}` is missing; unpack all packages into one folder",
-                        package.display()
-                    ));
-                }
-                patch.push_str(&format!("{name}.path = {}\n", string(&package.to_string_lossy())));
-            }
-        }
-        Ok(Self { keys: format!("path = {}", string(&folder.to_string_lossy())), patch })
+
+        let is_package = folder.join("Cargo.toml.orig").is_file();
+        let is_public =
+            is_package || has_package(&folder.with_file_name("shell"), &format!("{PACKAGE_PREFIX}shell"));
+        Ok(Self {
+            keys: format!("path = {}", string(&folder.to_string_lossy())),
+            patch: if is_package { patch(&folder)? } else { String::new() },
+            prefix: Some(if is_public { PACKAGE_PREFIX } else { "" }),
+        })
     }
 
     /// The source from which this program was installed.
     pub(super) fn of_this_program() -> Result<Self, String> {
-        Self::installed_from_git().map_or_else(|| Self::path(Path::new(env!("CARGO_MANIFEST_DIR"))), Ok)
+        Self::installed().map_or_else(|| Self::path(Path::new(env!("CARGO_MANIFEST_DIR"))), Ok)
     }
 
-    /// Reads the entry `"everyorder VERSION (git+URL?QUERY#COMMIT)"`, which `cargo install` writes above its `bin` folder.
-    fn installed_from_git() -> Option<Self> {
+    /// Reads the entry `"everyorder VERSION (KIND+URL)"`, which `cargo install` writes above its `bin` folder.
+    fn installed() -> Option<Self> {
         let list =
             fs::read_to_string(env::current_exe().ok()?.parent()?.with_file_name(".crates.toml")).ok()?;
         let entry = list.lines().find(|line| line.starts_with("\"everyorder "))?;
-        let (url, commit) = entry.split_once(" (git+")?.1.rsplit_once(")\"")?.0.rsplit_once('#')?;
-        Some(Self::git(url.split('?').next()?, Some(commit)))
+        let origin = entry.split_once(" (")?.1.rsplit_once(")\"")?.0;
+
+        let index = match origin.split_once('+')? {
+            ("git", place) => {
+                let (url, commit) = place.rsplit_once('#')?;
+                let source = Self::git(url.split('?').next()?, Some(commit));
+                return Some(Self { prefix: Some(own_prefix()), ..source });
+            }
+            ("registry", index) => index,
+            ("sparse", _) => origin,
+            _ => return None,
+        };
+
+        let is_default = CRATES_IO.contains(&index);
+        let key = if is_default { String::new() } else { format!(", registry-index = {}", string(index)) };
+        Some(Self::published(&key))
     }
 }
 
-/// Returns the packages of this project that an unpacked `everyorder` depends on, according to its lock file.
-fn inner_packages(folder: &Path) -> Result<Vec<String>, String> {
+fn has_package(folder: &Path, name: &str) -> bool {
+    fs::read_to_string(folder.join("Cargo.toml"))
+        .is_ok_and(|text| text.contains(&format!("\nname = \"{name}\"")))
+}
+
+/// Returns the table that leads cargo to the inner packages in the lock file of an unpacked `everyorder`.
+fn patch(folder: &Path) -> Result<String, String> {
     let path = folder.join("Cargo.lock");
     let lock =
         portable::read_text(&path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
 
-    let names = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
-    Ok(names.filter(|name| name.starts_with(PACKAGE_PREFIX)).map(str::to_owned).collect())
+    let mut patch = "\n# These packages are not published.\n[patch.crates-io]\n".to_owned();
+    for entry in lock.split("[[package]]") {
+        let field = |key: &str| entry.lines().find_map(|line| line.strip_prefix(key)?.split('"').nth(1));
+        let name = field("name = ").filter(|name| name.starts_with(PACKAGE_PREFIX));
+        let Some((name, version)) = name.zip(field("version = ")) else { continue };
+
+        let package = folder.with_file_name(format!("{name}-{version}"));
+        if !package.is_dir() {
+            return Err(format!("`{}` is missing; unpack all packages into one folder", package.display()));
+        }
+        patch.push_str(&format!("{name}.path = {}\n", string(&package.to_string_lossy())));
+    }
+    Ok(patch)
 }
 
 /// Quotes a text for TOML, which accepts JSON's escapes.

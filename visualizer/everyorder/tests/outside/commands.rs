@@ -61,7 +61,7 @@ fn help_version_and_completions_need_no_build() {
 #[test]
 fn new_refuses_bad_input_and_overwrites_nothing() {
     let dir = tempdir().unwrap();
-    for args in ["1st", "a\"b", "search", "..", "fine --path nowhere"] {
+    for args in ["1st", "a\"b", "search", "..", "fine --path nowhere", "fine --registry a/b"] {
         run(&dir, &format!("everyorder new {args}"), 64);
     }
     assert_eq!(fs::read_dir(&dir).unwrap().count(), 0);
@@ -70,6 +70,28 @@ fn new_refuses_bad_input_and_overwrites_nothing() {
     let manifest = fs::read_to_string(dir.path().join("mine/Cargo.toml")).unwrap();
     assert!(manifest.contains(r#"everyorder = { git = "file:///a\"b", rev = "c" }"#), "{manifest}");
     assert!(run(&dir, "everyorder search", 64).contains("everyorder new"));
+}
+
+#[test]
+fn a_project_names_the_registry_that_was_asked_for_or_installed_from() {
+    let dir = tempdir().unwrap();
+    let manifest = |name: &str| fs::read_to_string(dir.path().join(name).join("Cargo.toml")).unwrap();
+    run(&dir, "everyorder new asked --registry ours", 0);
+    assert!(manifest("asked").contains(r#"everyorder = { version = "*", registry = "ours" }"#));
+
+    let program = dir.path().join("bin").join(format!("everyorder{}", std::env::consts::EXE_SUFFIX));
+    fs::create_dir(dir.path().join("bin")).unwrap();
+    fs::copy(env!("CARGO_BIN_EXE_everyorder"), &program).unwrap();
+    for (name, origin, keys) in [
+        ("public", "registry+https://github.com/rust-lang/crates.io-index", r#""*" }"#),
+        ("private", "sparse+https://a.invalid/", r#""*", registry-index = "sparse+https://a.invalid/" }"#),
+    ] {
+        let list = format!("[v1]\n\"everyorder 2026.7.0 ({origin})\" = [\"everyorder\"]\n");
+        fs::write(dir.path().join(".crates.toml"), list).unwrap();
+        std::process::Command::new(&program).args(["new", name]).current_dir(&dir).output().unwrap();
+        let manifest = manifest(name);
+        assert!(manifest.contains(keys) && manifest.contains("everyorder-search"), "{manifest}");
+    }
 }
 
 #[test]
