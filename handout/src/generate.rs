@@ -105,7 +105,7 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
             },
             Err(_) => Ok(Applied::Unmarked),
         };
-        let (file, skeleton) = match applied {
+        let (mut file, skeleton) = match applied {
             Err(error) => {
                 errors.push(error.to_string());
                 continue;
@@ -123,6 +123,9 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
         };
         // A page of the template takes the place of the repository's own, and of its skeleton.
         let is_template = *path != to;
+        if is_template && to.ends_with(".md") {
+            file.bytes = pages::from_root(&String::from_utf8_lossy(&file.bytes)).into_bytes();
+        }
         if is_template || !tree.0.contains_key(&to) {
             skeletons.remove(&to);
             skeletons.extend(skeleton.map(|skeleton| (to.clone(), skeleton)));

@@ -21,6 +21,11 @@ pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Re
     Ok(())
 }
 
+/// Returns a page of the template as it reads in a handout's root. Its links are written to work in the repository.
+pub(crate) fn from_root(text: &str) -> String {
+    text.replace("](../../", "](")
+}
+
 /// Returns what [`unlink`] makes of one page.
 pub(crate) fn unlinked(path: &str, text: &str, tree: &Tree, left_out: &BTreeMap<String, String>) -> String {
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);

@@ -19,11 +19,13 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
     let mut solved = handout.tree.clone();
     for (path, skeleton) in &handout.skeletons {
         let mut given = handout.tree.text(path)?;
-        // Pages lose their dead links after the markers are applied. Undo that edit, and no other.
-        if path.ends_with(".md")
-            && given == pages::unlinked(path, &skeleton.text, &handout.tree, &handout.left_out)
-        {
-            given = &skeleton.text;
+        // The links of pages are edited after the markers are applied. Undo that edit, and no other.
+        if path.ends_with(".md") {
+            let is_template = handout.source.0.contains_key(&format!("handout/template/{path}"));
+            let page = if is_template { pages::from_root(&skeleton.text) } else { skeleton.text.clone() };
+            if given == pages::unlinked(path, &page, &handout.tree, &handout.left_out) {
+                given = &skeleton.text;
+            }
         }
         // Likewise, the tools lose their unit tests.
         if unit_tests::is_source_of_tool(path) && given == unit_tests::split(&skeleton.text).code {

@@ -262,22 +262,14 @@ fn markers_of_solutions_are_in_pairs() {
 fn links_of_pages_have_targets() {
     let mut broken = Vec::new();
     for (path, text) in all(".md") {
-        // Pages for students are in the root of their handout, with the files that are copied from the root of the
-        // repository.
-        let template = root().join("handout/template");
-        let moved = path.strip_prefix(&template).map(|page| root().join(page)).ok();
-        let places: Vec<_> = moved.iter().chain([&path]).filter_map(|path| path.parent()).collect();
         for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
             let (target, anchor) = link.split_once('#').unwrap_or((link, ""));
             // Pages that are part of the documentation of a crate link to its items; rustdoc checks those links.
             if target.contains("::") || target.contains("://") || target.starts_with("mailto:") {
                 continue;
             }
-            let leads_there = |place: &&Path| {
-                let file = if target.is_empty() { path.clone() } else { place.join(target) };
-                file.exists() && (anchor.is_empty() || has_anchor(&file, anchor))
-            };
-            if !places.iter().any(leads_there) {
+            let file = if target.is_empty() { path.clone() } else { path.parent().unwrap().join(target) };
+            if !(file.exists() && (anchor.is_empty() || has_anchor(&file, anchor))) {
                 broken.push(format!("{}: {link}", path.display()));
             }
         }
