@@ -74,14 +74,15 @@ fn new_refuses_bad_input_and_overwrites_nothing() {
 
 #[test]
 fn a_project_names_the_registry_that_was_asked_for_or_installed_from() {
-    let dir = tempdir().unwrap();
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let manifest = |name: &str| fs::read_to_string(dir.path().join(name).join("Cargo.toml")).unwrap();
     run(&dir, "everyorder new asked --registry ours", 0);
     assert!(manifest("asked").contains(r#"everyorder = { version = "*", registry = "ours" }"#));
 
     let program = dir.path().join("bin").join(format!("everyorder{}", std::env::consts::EXE_SUFFIX));
     fs::create_dir(dir.path().join("bin")).unwrap();
-    fs::copy(env!("CARGO_BIN_EXE_everyorder"), &program).unwrap();
+    // A copy may still be open for writing in a process that another test has forked, and could not be run then.
+    fs::hard_link(env!("CARGO_BIN_EXE_everyorder"), &program).unwrap();
     for (name, origin, keys) in [
         ("public", "registry+https://github.com/rust-lang/crates.io-index", r#""*" }"#),
         ("private", "sparse+https://a.invalid/", r#""*", registry-index = "sparse+https://a.invalid/" }"#),
