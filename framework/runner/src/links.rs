@@ -1,17 +1,16 @@
 //! The state of links with guarantees: the order of arrivals, and the messages that the model still has in its network.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::ControlFlow;
 
 use framework::Address;
-use framework::sorted::SortedMap;
 use framework::testing::{Envelope, Links, Payload};
 
 use crate::traffic::Slot;
 
 /// The messages on their way over FIFO links. Each arrival takes the oldest of its link, so pauses and cuts cannot reorder them.
 #[derive(Debug, Default)]
-pub(crate) struct Queues(SortedMap<(Address, Address), Queue>);
+pub(crate) struct Queues(BTreeMap<(Address, Address), Queue>);
 
 #[derive(Debug, Default)]
 struct Queue {
@@ -35,7 +34,7 @@ impl Queues {
 
 /// The network that predicates see if deliveries consume messages. As in the model, a lost message is one that has not arrived yet.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Undelivered(SortedMap<(Address, Address), VecDeque<Payload>>);
+pub(crate) struct Undelivered(BTreeMap<(Address, Address), VecDeque<Payload>>);
 
 impl Undelivered {
     pub(crate) fn send(&mut self, envelope: &Envelope) {

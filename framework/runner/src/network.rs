@@ -1,5 +1,6 @@
 //! The network of a run: decides which messages arrive, when and how often, and which nodes' timers fire.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -61,7 +62,7 @@ impl fmt::Debug for Scope {
 /// One setting, for the network and for parts of it.
 #[derive(Clone, Debug, PartialEq)]
 struct Scoped<T> {
-    links: SortedMap<(Address, Address), T>,
+    links: BTreeMap<(Address, Address), T>,
     senders: SortedMap<Address, T>,
     receivers: SortedMap<Address, T>,
     network: T,
@@ -69,7 +70,7 @@ struct Scoped<T> {
 
 impl<T: Copy> Scoped<T> {
     fn new(network: T) -> Self {
-        Self { links: SortedMap::new(), senders: SortedMap::new(), receivers: SortedMap::new(), network }
+        Self { links: BTreeMap::new(), senders: SortedMap::new(), receivers: SortedMap::new(), network }
     }
 
     fn set(&mut self, scope: Scope, value: T) {

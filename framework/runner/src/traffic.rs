@@ -1,5 +1,6 @@
 //! Counts messages and bytes, by sender, receiver and kind.
 
+use std::collections::BTreeMap;
 use std::ops::{AddAssign, SubAssign};
 
 use framework::Address;
@@ -48,7 +49,7 @@ impl SubAssign for Count {
 /// Source: DSLabs `RunState.numMessagesSentTo` and `numMessagesSent`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    slots: SortedMap<(Address, Address), Vec<(String, Slot)>>,
+    slots: BTreeMap<(Address, Address), Vec<(String, Slot)>>,
     counts: Vec<Count>,
 }
 

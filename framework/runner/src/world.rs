@@ -1,5 +1,6 @@
 //! A running system and its record. The two modes drive it.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,7 +60,7 @@ pub(crate) struct World {
     /// The number of actions of the schedule that were taken.
     taken: usize,
     /// The number of messages that were sent on each link.
-    sent_on: SortedMap<(usize, Address), u64>,
+    sent_on: BTreeMap<(usize, Address), u64>,
     links: Links,
     queues: Queues,
     undelivered: Undelivered,
@@ -141,7 +142,7 @@ impl World {
             now: 0,
             schedule: settings.schedule.clone(),
             taken: 0,
-            sent_on: SortedMap::new(),
+            sent_on: BTreeMap::new(),
             links: system.links(),
             queues: Queues::default(),
             undelivered: Undelivered::default(),

@@ -1,5 +1,7 @@
 //! Which messages may be delivered and which timers may fire: links, senders, receivers, partitions, timers.
 
+use std::collections::BTreeMap;
+
 use crate::Address;
 use crate::sorted::SortedMap;
 
@@ -22,7 +24,7 @@ use crate::sorted::SortedMap;
 /// Source: DSLabs `TestSettings`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
-    links: SortedMap<(Address, Address), bool>,
+    links: BTreeMap<(Address, Address), bool>,
     senders: SortedMap<Address, bool>,
     receivers: SortedMap<Address, bool>,
     network: bool,
@@ -34,7 +36,7 @@ impl Default for Delivery {
     /// Everything may happen.
     fn default() -> Self {
         Self {
-            links: SortedMap::new(),
+            links: BTreeMap::new(),
             senders: SortedMap::new(),
             receivers: SortedMap::new(),
             network: true,

@@ -1,6 +1,6 @@
 //! The parts that can be left out of a state, and the components that are equal without them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 
 use ahash::AHashMap;
@@ -88,16 +88,15 @@ impl<'a> Catalog<'a> {
     }
 
     fn find_timers(&mut self) {
-        let mut found: SortedMap<(String, String), SortedSet<Option<PendingTimer>>> = SortedMap::new();
+        let mut found: SortedMap<(String, String), BTreeSet<Option<PendingTimer>>> = SortedMap::new();
         for (node, node_type) in self.types.iter().enumerate() {
-            let mut known: SortedMap<PendingTimer, String> = SortedMap::new();
+            let mut known: BTreeMap<PendingTimer, String> = BTreeMap::new();
             for (_, local, _) in self.locals(node) {
                 for timer in local.timers.as_slice() {
                     let kind = known.entry(timer.clone()).or_insert_with(|| timer.timer.kind());
                     // An absent timer counts as a value as well.
-                    let timers = found
-                        .entry((node_type.clone(), kind.clone()))
-                        .or_insert_with(|| SortedSet::from_iter([None]));
+                    let timers =
+                        found.entry((node_type.clone(), kind.clone())).or_insert_with(|| [None].into());
                     timers.insert(Some(timer.clone()));
                 }
             }

@@ -1,5 +1,7 @@
 //! Finds messages that have another effect when they arrive a second time right after the first.
 
+use std::collections::BTreeMap;
+
 use framework::sorted::SortedMap;
 use framework::testing::{Event, Local, Value};
 
@@ -33,7 +35,7 @@ pub(super) fn repeats(space: &Space, start: &State, states: &States) -> Vec<Repe
     let mut seen: SortedMap<(String, String), Seen> = SortedMap::new();
     for (node, occurs) in states.occurs.iter().enumerate() {
         let node_type = start.local(node).node.type_name();
-        let mut kinds: SortedMap<u32, Option<String>> = SortedMap::new();
+        let mut kinds: BTreeMap<u32, Option<String>> = BTreeMap::new();
         for (before, _) in (0..).zip(occurs).filter(|(_, occurs)| **occurs) {
             let (components, layout) = (&space.nodes[node].components, &space.layouts[node]);
             components.for_each_successor(layout, before, |event, once| {

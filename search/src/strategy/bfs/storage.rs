@@ -2,8 +2,6 @@
 
 use std::ops::Range;
 
-use framework::order;
-
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::peers::Peers;
@@ -211,7 +209,7 @@ impl<'s> Storage<'s> {
                 self.cut_off.push(state_index(number, record));
             }
         }
-        order::sort(&mut self.cut_off);
+        self.cut_off.sort_unstable();
         Ok(())
     }
 

@@ -1,14 +1,15 @@
 //! The use of a system's actions in a search.
 
+use std::collections::BTreeSet;
+
 use framework::Address;
-use framework::sorted::SortedSet;
 use framework::testing::{Action, Event, Local, Payload, guard};
 
 use crate::model::state::State;
 use crate::storage::space::Space;
 
 /// The actions that have happened, each with its node.
-pub(crate) type Performed = SortedSet<(Address, Payload)>;
+pub(crate) type Performed = BTreeSet<(Address, Payload)>;
 
 /// An action, and what a search saw of it.
 #[derive(Clone, Debug)]

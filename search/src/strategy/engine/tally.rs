@@ -1,5 +1,7 @@
 //! The handlers, messages and timers of a search, counted by kind. A report derives from them what never happened.
 
+use std::collections::BTreeSet;
+
 use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::PendingTimer;
 
@@ -46,7 +48,7 @@ impl Tally {
                 }
             }
             // A queue of timers stands in many locals; each timer counts once.
-            let mut pending: SortedSet<&PendingTimer> = SortedSet::new();
+            let mut pending: BTreeSet<&PendingTimer> = BTreeSet::new();
             for entry in &space.nodes[i].locals {
                 pending.extend(entry.local.timers.as_slice());
             }

@@ -3,9 +3,9 @@
 //! A design may back up by one entry for each heartbeat, or count many ticks, so no fixed time is enough. But such work shows as new states
 //! or new messages. The copies are stuck once each step has only repeated an earlier one for several of their longest timeouts.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use framework::sorted::SortedSet;
 use framework::testing::{Envelope, Payload, PendingTimer, View};
 use framework::{Address, Node};
 
@@ -34,11 +34,11 @@ pub(super) enum End {
 pub(super) struct Dialogue {
     copies: Vec<(Address, Box<dyn Server>)>,
     timers: Vec<Timeout>,
-    messages: SortedSet<Envelope>,
+    messages: BTreeSet<Envelope>,
     now: Duration,
     longest_timer: Duration,
     /// The steps so far: the server, its bytes, the sender and the input.
-    seen: SortedSet<(Address, Vec<u8>, Option<Address>, Payload)>,
+    seen: BTreeSet<(Address, Vec<u8>, Option<Address>, Payload)>,
     last_news: Duration,
     calls: usize,
 }
