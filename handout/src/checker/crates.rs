@@ -12,6 +12,9 @@ use crate::tree::Tree;
 /// The folder of the crate that users name.
 const LIBRARY: &str = "visualizer/everyorder";
 
+/// An example of the library that outlines the solution of a lab.
+const SMALL_RAFT: &str = "examples/disks/";
+
 /// The prefix of all other packages, since names such as `search` belong to others in a registry. Their libraries keep their names.
 pub(super) const PREFIX: &str = "everyorder-";
 
@@ -58,7 +61,12 @@ impl Crates {
         let owner = manifest::owner(path, &self.folders).filter(|folder| self.names.contains_key(*folder));
         let Some(folder) = owner else { return false };
 
-        match path[folder.len() + 1..].split('/').next() {
+        let inside = &path[folder.len() + 1..];
+        if folder == LIBRARY && inside.starts_with(SMALL_RAFT) {
+            return false;
+        }
+
+        match inside.split('/').next() {
             // Those of the inner crates are about the course.
             Some("README.md" | "examples") => folder == LIBRARY,
             Some("tests" | "benches" | "package" | "screen.svg") => false,

@@ -15,8 +15,11 @@ const LIST: &str = ".generated";
 ///
 /// # Errors
 ///
-/// The folder holds something else, or a file would be lost. Nothing has changed then.
+/// The folder holds something else, or a file would be lost. No file has changed then.
 pub(super) fn write(tree: &Tree, out: &Path) -> Result<()> {
+    // Until then, a path such as `missing/..` would seem to be empty.
+    fs::create_dir_all(out).with_context(|| format!("cannot create `{}`", out.display()))?;
+
     let old = written_before(out)?;
     let is_in_the_way = |path: &&String| !old.contains(path) && out.join(path).symlink_metadata().is_ok();
     if let Some(path) = tree.0.keys().find(is_in_the_way) {
@@ -39,8 +42,8 @@ pub(super) fn write(tree: &Tree, out: &Path) -> Result<()> {
 /// Returns the files of a folder that are still as an earlier run wrote them.
 fn written_before(out: &Path) -> Result<Vec<String>> {
     let Ok(list) = fs::read_to_string(out.join(LIST)) else {
-        let mut entries = fs::read_dir(out).into_iter().flatten().flatten();
-        if entries.any(|entry| !matches!(entry.file_name().to_str(), Some(".git" | "target"))) {
+        let entries = fs::read_dir(out).with_context(|| format!("cannot read `{}`", out.display()))?;
+        if entries.flatten().any(|entry| !matches!(entry.file_name().to_str(), Some(".git" | "target"))) {
             bail!("`{}` holds files and no checker; give an empty folder with `--out`", out.display());
         }
         return Ok(Vec::new());

@@ -15,7 +15,7 @@ const OWN: &str = "handout/checker/";
 /// The parts of the book, with their pages in `docs/`.
 const CONTENTS: [(&str, &[&str]); 4] = [
     ("Start", &["install", "model-checking", "model", "tutorial", "library", "viewer"]),
-    ("Your protocol", &["clients", "async-tutorial", "foreign", "disks"]),
+    ("Your protocol", &["clients", "async-tutorial", "foreign"]),
     (
         "Going further",
         &[
@@ -48,13 +48,12 @@ const CONTENTS: [(&str, &[&str]); 4] = [
     ),
 ];
 
-/// The pages whose text for instructors is no secret: handouts omit it only because they lack the library.
-const RELEASED: [&str; 13] = [
+/// The pages whose text for instructors is not secret: handouts omit it only because they lack the library.
+const RELEASED: [&str; 12] = [
     "adapter-reference",
     "async-tutorial",
     "clients",
     "clocks",
-    "disks",
     "faults",
     "foreign",
     "guided-search",
@@ -117,7 +116,7 @@ fn with_prefix(line: &str, crates: &Crates) -> String {
     format!("{}{line}", if is_renamed { PREFIX } else { "" })
 }
 
-/// Returns the lines of a checker's pages that a handout must not have, although they are no secret.
+/// Returns the lines of a checker's pages that a handout must not have, although they are not secret.
 pub(super) fn released_lines(tree: &Tree) -> BTreeSet<&str> {
     let pages =
         RELEASED.iter().chain(&["SUMMARY", "install"]).filter_map(|page| tree.text(&path_of(page)).ok());

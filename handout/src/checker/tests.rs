@@ -44,14 +44,23 @@ fn the_crates_have_their_prefix_and_version_and_the_locked_dependencies() {
 fn it_has_the_library_and_not_the_course() {
     let tree = checker(&repository());
 
-    for path in
-        ["README.md", "search/LICENSE", "docs/tutorial.md", "visualizer/everyorder/examples/disks/main.rs"]
-    {
+    for path in [
+        "README.md",
+        "search/LICENSE",
+        "docs/tutorial.md",
+        "visualizer/everyorder/examples/protocols/main.rs",
+    ] {
         assert!(tree.0.contains_key(path), "{path}");
     }
-    for start in
-        ["labs/", "tests/", "handout/src/", "search/studies/", "search/models/src/raft", "docs/grading"]
-    {
+    for start in [
+        "visualizer/everyorder/examples/disks/",
+        "labs/",
+        "tests/",
+        "handout/src/",
+        "search/studies/",
+        "search/models/src/raft",
+        "docs/grading",
+    ] {
         assert!(!tree.0.keys().any(|path| path.starts_with(start)), "{start}");
     }
     assert!(tree.text("docs/liveness.md").unwrap().contains("everyorder::"));
@@ -135,6 +144,8 @@ fn only_generated_files_are_replaced() {
 
     tree(&["mine"], "my work").write(out).unwrap();
     assert!(refusal(&["a"]).contains("holds files and no checker"));
+    assert!(folder::write(&tree(&["mine"], "3"), &out.join("missing/..")).is_err());
+    fs::remove_dir(out.join("missing")).unwrap();
 
     fs::rename(out.join("mine"), out.join(".git")).unwrap();
     folder::write(&tree(&["a", "old"], "1"), out).unwrap();
