@@ -45,9 +45,8 @@ pub(super) fn look_deeper(
 /// Such links have all runs within the capacity, and retries cannot halt them. So what holds for all their runs is proved. That a goal stays
 /// reachable is not, since the way there might need a drop.
 ///
-/// Dropping a retry leaves the nodes as if it had not been sent. If a drop brings them into states that they never have within the
-/// capacity, the copy mattered, and the runs that avoid the halt are not the system's own. Then nothing is proved. Nor is it if
-/// no run at all fits without a drop.
+/// Two cases prove nothing, because the result would rest on the drops alone. In one, no fair run fits the capacity. In the other, a drop
+/// leads to node states that never occur within the capacity, which shows that the dropped message was more than a retry.
 pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>, answers: &mut Answers) {
     let is_full = |answer: &Answer| matches!(answer, Answer::Full(_));
     let stuck = questions.stuck.filter(|_| answers.deadlock.as_ref().is_some_and(is_full));

@@ -234,7 +234,7 @@ fn a_proof_drops_only_repeated_messages() {
     concludes(Failed, check.capacity(3));
 }
 
-/// Sends a message when it is told to, and is busy until its timer fires.
+/// Sends a message on request, and is busy until its timer fires.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Pager {
     is_busy: bool,
