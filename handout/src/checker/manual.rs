@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
 
+use super::commands;
 use super::crates::{Crates, PREFIX};
 use crate::manifest::normal;
 use crate::pages;
@@ -49,11 +50,12 @@ const CONTENTS: [(&str, &[&str]); 4] = [
 ];
 
 /// The pages whose text for instructors is not secret: handouts omit it only because they lack the library.
-const RELEASED: [&str; 12] = [
+const RELEASED: [&str; 13] = [
     "adapter-reference",
     "async-tutorial",
     "clients",
     "clocks",
+    "commands",
     "faults",
     "foreign",
     "guided-search",
@@ -85,6 +87,7 @@ pub(super) fn add(tree: &mut Tree, source: &Tree, crates: &Crates) -> Result<()>
             let is_kept = |line: &&str| !(RELEASED.contains(page) && is_marker_of_instructors(line));
             let text: String =
                 text.split_inclusive('\n').filter(is_kept).map(|line| with_prefix(line, crates)).collect();
+            let text = if *page == "commands" { commands::of_checker(&text)? } else { text };
 
             let title = text.lines().find_map(|line| line.strip_prefix("# "));
             let title = title.with_context(|| format!("`{path}` has no title"))?;

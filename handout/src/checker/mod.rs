@@ -1,5 +1,6 @@
 //! Makes the public checker: `everyorder` and the crates that it needs, as a workspace without the course.
 
+mod commands;
 mod crates;
 mod folder;
 mod manual;

@@ -64,7 +64,24 @@ fn it_has_the_library_and_not_the_course() {
         assert!(!tree.0.keys().any(|path| path.starts_with(start)), "{start}");
     }
     assert!(tree.text("docs/liveness.md").unwrap().contains("everyorder::"));
-    assert!(!tree.text("docs/commands.md").unwrap().contains("cargo handout grade"));
+}
+
+#[test]
+fn its_command_reference_has_the_commands_of_everyorder_only() {
+    let tree = checker(&repository());
+    let page = tree.text("docs/commands.md").unwrap();
+    let titles = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("## ")));
+
+    assert_eq!(titles[..4], ["Exit codes", "everyorder", "everyorder new", "cargo lab search"]);
+    assert!(titles.contains(&"cargo lab replay --run") && titles.contains(&"cargo lab serve"), "{titles:?}");
+    for command in ["cargo handout", "cargo lab submit", "cargo lab prove", "cargo lab up etcd"] {
+        assert!(!page.contains(command), "{command}");
+    }
+    for line in page.lines() {
+        if let Some(section) = line.strip_prefix("  As for `") {
+            assert!(titles.contains(&section.trim_end_matches("`:")), "{line}");
+        }
+    }
 }
 
 #[test]
