@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use framework::sorted::{SortedMap, SortedSet};
+use ahash::AHashMap;
+use framework::sorted::SortedSet;
 use framework::testing::{Event, ReadSet};
 
 use super::survey::Survey;
@@ -121,12 +122,12 @@ pub(crate) struct Sum {
     /// Whether the number of probes has no limit.
     endless: bool,
     next: u64,
-    waiting: SortedMap<u64, Walked>,
+    waiting: AHashMap<u64, Walked>,
 }
 
 impl Sum {
     pub(crate) fn new(all: Walked, states_max: u64, endless: bool) -> Self {
-        Self { all, cut: None, states_max, endless, next: 0, waiting: SortedMap::new() }
+        Self { all, cut: None, states_max, endless, next: 0, waiting: AHashMap::new() }
     }
 
     /// Returns the states that are left.
