@@ -137,14 +137,6 @@ impl App {
         self.count.as_ref().filter(waits).map_or("", |count| &count.digits)
     }
 
-    /// Pretends that so much time has passed since the last key.
-    #[cfg(test)]
-    pub(super) fn wait(&mut self, time: Duration) {
-        if let Some(count) = &mut self.count {
-            count.typed -= time;
-        }
-    }
-
     pub(super) fn key(&mut self, key: &KeyEvent) {
         if let Some(name) = keys::name(key) {
             self.press(&name);
@@ -664,6 +656,16 @@ impl App {
                 self.session.cursor.panel = before;
             }
             _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+impl App {
+    /// Pretends that so much time has passed since the last key.
+    pub(super) fn wait(&mut self, time: Duration) {
+        if let Some(count) = &mut self.count {
+            count.typed -= time;
         }
     }
 }
