@@ -407,6 +407,7 @@ impl<'a> Comparison<'a> {
         let is_on = !results.coverage.symmetry.starts_with("off");
         let obstacles: [Feature; 5] = [History, Assumption, Prune, Switches, TwoTypes];
         let are_alike = case.has(Symmetry)
+            && servers_start_with_equally_many_notes(case)
             && !obstacles.iter().any(|feature| case.has(*feature))
             && case.setup.actions.iter().all(|action| action.budget.is_none())
             && case.starts[0].depth() == 0
@@ -514,4 +515,12 @@ fn check_bytes(start: &State, state: &State) {
         let rebuilt: Local = start.local(node).unstarted().rebuild(&bytes).unwrap();
         assert_eq!((&rebuilt.timers, rebuilt.encode()), (&state.local(node).timers, Ok(bytes)));
     }
+}
+
+/// A server's limit on sends can cut its broadcast short, and so favour the first receiver even in a symmetric program.
+fn servers_start_with_equally_many_notes(case: &Case) -> bool {
+    let servers = case.setup.program.servers;
+    let notes = case.graph.worlds[0].network.iter().filter(|message| message.from < servers);
+    let count = |server| notes.clone().filter(|message| message.to == server).count();
+    (1..servers).all(|server| count(server) == count(0))
 }

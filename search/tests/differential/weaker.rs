@@ -69,7 +69,7 @@ fn coverage(report: &Report) -> Vec<&Omission> {
 #[test]
 fn large_systems_have_the_verdict_and_the_coverage_of_their_real_links() {
     let mut tally = Tally::default();
-    let is_sample = systems(400, 400, |seed| {
+    let is_sample = systems(500, 400, |seed| {
         if !seed.is_multiple_of(STRIDE) {
             return;
         }
