@@ -1,4 +1,4 @@
-//! The command reference of the public checker: the course's page, reduced to the commands of `everyorder`.
+//! The commands in the public checker's manual: those of `everyorder`, where the course has `cargo lab`.
 
 use anyhow::{Context, Result};
 
@@ -8,7 +8,7 @@ const HEADING: &str = "\n## ";
 const NOTE: &str = "The sections for `cargo lab` show the help for a course's lab. In your project, write `everyorder search` for \
                     `cargo lab search raft`.\n";
 
-/// Returns the page with the sections of `everyorder`, followed by those of the commands that it shares with `cargo lab`.
+/// Returns the command reference with the sections of `everyorder`, followed by those of the commands that it shares with `cargo lab`.
 pub(super) fn of_checker(page: &str) -> Result<String> {
     let (head, rest) = page.split_once(HEADING).context("the command reference has no sections")?;
     let sections = Vec::from_iter(rest.split(HEADING));
@@ -32,4 +32,11 @@ pub(super) fn of_checker(page: &str) -> Result<String> {
     let mut kept = vec![&head, titled("Exit codes")?, &overview, titled("everyorder new")?];
     kept.extend(sections.iter().copied().filter(is_shared));
     Ok(kept.join(HEADING))
+}
+
+/// Returns a page in which `everyorder` runs the commands that name no lab, and so work as they are written.
+pub(super) fn renamed(page: String) -> String {
+    let rename =
+        |page: String, name| page.replace(&format!("cargo lab {name}"), &format!("everyorder {name}"));
+    ["demo", "show", "replay", "export"].into_iter().fold(page, rename)
 }

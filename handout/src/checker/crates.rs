@@ -12,6 +12,9 @@ use crate::tree::Tree;
 /// The folder of the crate that users name.
 const LIBRARY: &str = "visualizer/everyorder";
 
+/// The one inner crate whose README the manual refers to.
+const DEPLOY: &str = "framework/deploy";
+
 /// An example of the library that outlines the solution of a lab.
 const SMALL_RAFT: &str = "examples/disks/";
 
@@ -67,7 +70,8 @@ impl Crates {
         }
 
         match inside.split('/').next() {
-            // Those of the inner crates are about the course.
+            Some("README.md") if folder == DEPLOY => true,
+            // Those of the other inner crates are about the course.
             Some("README.md" | "examples") => folder == LIBRARY,
             Some("tests" | "benches" | "package" | "screen.svg") => false,
             _ => true,

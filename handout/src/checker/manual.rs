@@ -13,9 +13,11 @@ use crate::tree::Tree;
 /// The folder of the pages that only the checker has. Each has its path there, with the ending `.in`.
 const OWN: &str = "handout/checker/";
 
+const CARGO_DOC: &str = "`cargo doc --open -p ";
+
 /// The parts of the book, with their pages in `docs/`.
 const CONTENTS: [(&str, &[&str]); 4] = [
-    ("Start", &["install", "model-checking", "model", "tutorial", "library", "viewer"]),
+    ("Start", &["install", "model-checking", "model", "tutorial", "library", "failures", "viewer"]),
     ("Your protocol", &["clients", "async-tutorial", "foreign"]),
     (
         "Going further",
@@ -87,7 +89,8 @@ pub(super) fn add(tree: &mut Tree, source: &Tree, crates: &Crates) -> Result<()>
             let is_kept = |line: &&str| !(RELEASED.contains(page) && is_marker_of_instructors(line));
             let text: String =
                 text.split_inclusive('\n').filter(is_kept).map(|line| with_prefix(line, crates)).collect();
-            let text = if *page == "commands" { commands::of_checker(&text)? } else { text };
+            let text =
+                if *page == "commands" { commands::of_checker(&text)? } else { commands::renamed(text) };
 
             let title = text.lines().find_map(|line| line.strip_prefix("# "));
             let title = title.with_context(|| format!("`{path}` has no title"))?;
@@ -112,8 +115,14 @@ fn is_marker_of_instructors(line: &str) -> bool {
     )
 }
 
-/// Renames the crate in a line of a profile. A reader who copied the repository's name would get an unoptimized engine.
+/// Renames the crate in a line of a profile, or in `cargo doc`. With the repository's name, a profile leaves the engine unoptimized.
 fn with_prefix(line: &str, crates: &Crates) -> String {
+    if let Some((before, package)) = line.split_once(CARGO_DOC)
+        && crates.is_inner(package.split('`').next().unwrap_or_default())
+    {
+        return format!("{before}{CARGO_DOC}{PREFIX}{package}");
+    }
+
     let name = line.split([' ', '.']).next().unwrap_or_default();
     let is_renamed = line.contains("opt-level = ") && crates.is_inner(name);
     format!("{}{line}", if is_renamed { PREFIX } else { "" })

@@ -38,6 +38,8 @@ fn the_crates_have_their_prefix_and_version_and_the_locked_dependencies() {
     let root = manifest::parse(&tree, "Cargo.toml").unwrap();
     assert_eq!(root["profile"]["dev"]["package"]["everyorder-search"]["opt-level"].as_integer(), Some(3));
     assert!(tree.text("docs/library.md").unwrap().contains("\neveryorder-search = "));
+    assert!(tree.text("docs/model.md").unwrap().contains("`cargo doc --open -p everyorder-framework`"));
+    assert!(tree.text("docs/library-reference.md").unwrap().contains("`cargo doc --open -p everyorder`"));
 }
 
 #[test]
@@ -48,6 +50,7 @@ fn it_has_the_library_and_not_the_course() {
         "README.md",
         "search/LICENSE",
         "docs/tutorial.md",
+        "framework/deploy/README.md",
         "visualizer/everyorder/examples/protocols/main.rs",
     ] {
         assert!(tree.0.contains_key(path), "{path}");
@@ -64,6 +67,7 @@ fn it_has_the_library_and_not_the_course() {
         assert!(!tree.0.keys().any(|path| path.starts_with(start)), "{start}");
     }
     assert!(tree.text("docs/liveness.md").unwrap().contains("everyorder::"));
+    assert!(tree.text("docs/viewer.md").unwrap().contains("\neveryorder demo\neveryorder show "));
 }
 
 #[test]
