@@ -19,6 +19,9 @@ use crate::tuple::{evaluate, evaluate_step, fails, take_reads};
 /// The units of work between two calls of the caller's callback: some milliseconds.
 const TICK: usize = 4096;
 
+/// A handler takes longer on a larger state, so it counts once more for each such number of bytes.
+const BYTES_PER_WORK: usize = 512;
+
 /// The number of inputs on which every handler runs twice. An exhaustive search of Raft gets to about a tenth as many.
 const ALWAYS_TWICE: usize = 200_000;
 
@@ -199,7 +202,7 @@ impl<'a> Table<'a> {
             let number = self.branches.add(branches.into());
             self.effects[from as usize].insert(event, number);
         }
-        self.tick(new.len())
+        self.tick(new.len() * (1 + self.nodes[from].bytes.len() / BYTES_PER_WORK))
     }
 
     /// Runs each handler twice. In a large proof, one run is enough if it ends exactly as two have on another state with the same view.
