@@ -2,13 +2,16 @@
 
 mod system;
 
+use std::time::Duration;
+
 use allocator as _;
-use framework::Address;
-use framework::testing::{Event, Links, Outcome, Predicate, StepPredicate, View};
+use framework::testing::{ContextOf, Event, Links, Outcome, Predicate, StepPredicate, View};
+use framework::{Address, Node};
 use prover::{Problem, Prover, Stop};
 use search::{Query, Random, Settings, State, Strategy, Verdict};
+use serde::{Deserialize, Serialize};
 
-use system::{Client, FACETS, Rules, Server};
+use system::{Client, FACETS, Message, Rules, Server};
 
 fn seeds() -> std::ops::Range<u64> {
     0..std::env::var("PROOF_SYSTEMS").map_or(200, |count| count.parse().expect("it is a number"))
@@ -205,4 +208,50 @@ fn what_the_argument_does_not_cover_is_refused() {
     let mut large = Rules::new(0);
     large.servers = 13;
     assert_eq!(refusal(&large.problem()), "more than 12 nodes");
+}
+
+/// A client whose timer leads to a new state for ever.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter {
+    count: u64,
+    ballast: String,
+}
+
+impl Node for Counter {
+    type Message = Message;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut ContextOf<Self>) {
+        ctx.set_timer((), Duration::from_millis(1));
+    }
+
+    fn on_message(&mut self, _: Address, _: Message, _: &mut ContextOf<Self>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut ContextOf<Self>) {
+        self.count += 1;
+        Node::init(self, ctx);
+    }
+}
+
+/// The caller checks its limits of time and memory only when it is asked whether to continue.
+#[test]
+fn the_caller_is_asked_sooner_if_states_are_large() {
+    let states_at_first_call = |bytes| {
+        let mut problem = Rules::new(0).problem();
+        let counter = Counter { count: 0, ballast: "x".repeat(bytes) };
+        problem.scenario.system.add(Address::client(2), counter).unwrap();
+
+        let mut states = 0;
+        let mut interrupt = |count| {
+            states = count;
+            false
+        };
+        let stop = Prover::new(&problem, &mut interrupt).prove().err();
+        assert!(matches!(stop, Some(Stop::Interrupted)), "{stop:?}");
+        states
+    };
+
+    let small = states_at_first_call(0);
+    let large = states_at_first_call(200_000);
+    assert!(large * 10 < small, "{large} large states, {small} small ones");
 }
