@@ -210,7 +210,7 @@ fn what_the_argument_does_not_cover_is_refused() {
     assert_eq!(refusal(&large.problem()), "more than 12 nodes");
 }
 
-/// A client whose timer leads to a new state for ever.
+/// A client that never stops counting its timeouts, so its states are unbounded.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Counter {
     count: u64,
