@@ -5,9 +5,9 @@ use std::slice;
 use framework::testing::{Predicate, guard};
 
 pub use crate::query::keep_going::{Findings, keep_going};
+pub use crate::strategy::dfs::{RandomDfs, random_dfs};
 pub use crate::strategy::exhaustive::{BreadthFirst, Searched};
 pub use crate::strategy::guided::{GUIDED_STEPS, Guided, guided};
-pub use crate::strategy::walk::{RandomDfs, random_dfs};
 
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::analysis::liveness::{self, Answer, Answers, Liveness, Questions};

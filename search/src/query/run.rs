@@ -16,11 +16,11 @@ use crate::model::unserialized::Unserialized;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
+use crate::strategy::dfs::{self, RandomDfs};
 use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::weaker::{Weakening, Weaker};
 use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
-use crate::strategy::walk::{self, RandomDfs};
 use crate::strategy::work::Pause;
 
 impl Query {
@@ -98,7 +98,7 @@ impl Query {
             }
             Strategy::Random => {
                 let random = RandomDfs { seed: self.seed, probes: self.probes };
-                let (results, actions) = walk::search(only(starts), config, random);
+                let (results, actions) = dfs::search(only(starts), config, random);
                 (results, None, None, Remarks { actions, ..Remarks::default() })
             }
             Strategy::Guided | Strategy::Auto => {

@@ -1,10 +1,11 @@
 //! The orders in which states are visited, and the machinery that they share.
 //!
-//! [`exhaustive`] chooses between [`bfs`], which visits every state, and [`reduce`], which drops dominated ones. [`walk`] and
-//! [`guided`] sample executions. All of them run on an [`engine`], and evaluate predicates through [`properties`].
+//! [`exhaustive`] chooses between [`bfs`], which visits every state, and [`reduce`], which drops dominated ones. [`dfs`] and
+//! [`guided`] sample executions, each a [`walk`]. All of them run on an [`engine`], and evaluate predicates through [`properties`].
 
 pub(crate) mod bfs;
 pub(crate) mod checkpoint;
+pub(crate) mod dfs;
 pub(crate) mod engine;
 pub(crate) mod exhaustive;
 pub(crate) mod guided;

@@ -1,4 +1,4 @@
-//! Walks: executions that choose one event after the other, and the random search that consists of them.
+//! Walks: executions that choose one event after the other. The [random DFS](super::dfs) and the guided search consist of them.
 //!
 //! Long walks hardly ever meet a state twice, so nothing is cached: a [`walker`] owns its [`world`], changes it in place, and
 //! [samples](sampler) its checks. The schedules are [`uniform`], [`fair`] and those of a guided search. Threads take walks in
@@ -21,8 +21,7 @@ pub(crate) mod walked;
 pub(crate) mod walker;
 pub(crate) mod world;
 
-use std::ops::Range;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -40,58 +39,10 @@ use crate::results::missed::{Missed, Obstacles};
 use crate::results::{Budget, Coverage, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::{FaultKind, growth};
-use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{
     VACUITY_STATES, at_once, default_threads, explained, failed, ignored, reported,
 };
 use crate::strategy::properties::is_vacuous;
-
-/// The number of probes in a block. It is fixed, because the sampling of checks begins anew in each.
-const BLOCK: u64 = 32;
-
-/// The memory that one thread of a random search may need.
-const THREAD_BYTES: usize = 2 * table::BYTES_MAX;
-
-/// The settings that only a random search has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RandomDfs {
-    /// The seed. Probe `k` draws from a generator seeded with a mixture of it and `k`.
-    pub seed: u64,
-    /// The number of probes; without it some other budget has to end the search.
-    pub probes: Option<u64>,
-}
-
-/// Searches by random probes from `start`, each to [`max_depth`](Settings::max_depth) (without one, for 1,000 events) or
-/// until nothing can change any more. It reaches depths that no breadth-first search does, and proves nothing: without a
-/// finding it ends with a spent budget.
-///
-/// Every event that changes something may be next. A message that has arrived before is less likely than one that has not:
-/// duplicates and late messages are part of a probe, but it does not consist of them.
-///
-/// Checks are sampled, as in a [guided](fn@crate::guided) search. An event that changes nothing may count as a step, unless
-/// the number of probes is given, they are at most 32 events long, or the search looks for stuck states.
-///
-/// The way of a probe depends only on the seed and its number. If several probes have a finding, the one with the least
-/// number is reported. Prunes end a probe.
-///
-/// Source: DSLabs `Search.dfs` (its `RandomDFS`), with a seed.
-pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Results {
-    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), random).0
-}
-
-/// Does the work of [`random_dfs`]. Also returns what became of the actions.
-pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> (Results, Vec<ActionUse>) {
-    let begun = Instant::now();
-    let (plan, mut all) = match prepare(start, settings, random.seed) {
-        Ok(prepared) => prepared,
-        Err(results) => return (*results, Vec::new()),
-    };
-    if all.end.is_none() {
-        all = Search::new(Arc::clone(&plan), THREAD_BYTES, begun).probe(all, random.probes);
-    }
-    let actions = ActionUse::of_walks(start, &all.tally.actions);
-    (finish(&plan, all, begun), actions)
-}
 
 /// Makes the plan, and checks the state from which all probes start.
 pub(crate) fn prepare(
@@ -143,48 +94,6 @@ impl Search {
         Self { pool: Pool::take(threads, settings.supervision), threads, begun, plan }
     }
 
-    /// Takes the probes, and adds their results to those of the start.
-    fn probe(mut self, start: Walked, probes: Option<u64>) -> Walked {
-        if let Some(verdict) = interruption(&self.plan.settings, self.begun) {
-            return Walked { end: Some(End::Verdict(verdict)), ..start };
-        }
-        let states_max = self.plan.settings.max_states.unwrap_or(u64::MAX);
-        let sum = Arc::new(Mutex::new(Sum::new(start, states_max, probes.is_none())));
-        let (next, own) = (AtomicU64::new(0), Arc::clone(&sum));
-        let all_blocks = move |plan: &Plan, way: &Way, running: &Running| {
-            loop {
-                let block = next.fetch_add(1, Ordering::Relaxed);
-                let range = probes_of(block, probes);
-                if range.is_empty() || plan.blocks.load(Ordering::Relaxed) <= block {
-                    break;
-                }
-                let walked = uniform::probes(
-                    Walker::new(plan, block, way, running),
-                    range,
-                    states_max,
-                    probes.is_some(),
-                );
-                lock(&own).take(block, walked, &plan.blocks);
-            }
-        };
-        let mut end = self.watch(self.threads, &sum, Arc::new(all_blocks)).err();
-        let cut = lock(&sum).cut;
-        if let (None, Some(block)) = (&end, cut) {
-            // Its last states were more than the budget allows.
-            let (own, states) = (Arc::clone(&sum), lock(&sum).states_left());
-            self.plan.blocks.store(u64::MAX, Ordering::Relaxed);
-            let again = move |plan: &Plan, way: &Way, running: &Running| {
-                let (walker, range) = (Walker::new(plan, block, way, running), probes_of(block, probes));
-                let walked = uniform::probes(walker, range, states, probes.is_some());
-                lock(&own).all.add(walked);
-            };
-            end = self.watch(1, &sum, Arc::new(again)).err();
-        }
-        let mut all = std::mem::take(&mut lock(&sum).all);
-        all.end = all.end.or(end);
-        all
-    }
-
     /// Lets threads work, until they are done, the search is interrupted or a handler does not return.
     pub(crate) fn watch(&mut self, threads: usize, sum: &Mutex<Sum>, work: Arc<Work>) -> Result<(), End> {
         let ways: Vec<Arc<Way>> = (0..threads).map(|_| Arc::default()).collect();
@@ -223,13 +132,6 @@ impl Search {
 /// Locks data that stays whole when a thread panics.
 pub(crate) fn lock<T>(data: &Mutex<T>) -> MutexGuard<'_, T> {
     data.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Returns the probes of a block; empty if there are not so many.
-fn probes_of(block: u64, probes: Option<u64>) -> Range<u64> {
-    let end = probes.unwrap_or(u64::MAX);
-    let first = block.saturating_mul(BLOCK);
-    first.min(end)..first.saturating_add(BLOCK).min(end)
 }
 
 /// Returns the verdict if a search has to end now.

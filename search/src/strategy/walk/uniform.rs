@@ -1,65 +1,13 @@
 //! The schedule of a random search: any event may be next, except those that are known to change nothing.
 
-use std::ops::Range;
-
 use framework::testing::PendingTimer;
 
 use super::choices::{Choices, FRESH};
 use super::random::Random;
 use super::sampler::Care;
 use super::table::Move;
-use super::walked::{End, Walked};
 use super::walker::{Effects, Stop, Walker};
 use super::world::World;
-use crate::results::Budget;
-
-/// The number of first steps of a search whose probes check everything. A small search thus samples nothing.
-const CAREFUL_STEPS: u64 = 1_500;
-
-/// Takes the probes of a block, until one has a finding or `states` states are spent. If probes `are_few`, none wastes its depth.
-pub(crate) fn probes(walker: Walker<'_>, numbers: Range<u64>, states: u64, are_few: bool) -> Walked {
-    walker.run(&|walker| {
-        let mut menu = Menu::default();
-        for number in numbers.clone() {
-            if walker.is_over() {
-                break;
-            }
-            let is_early = numbers.start == 0 && walker.walked.states < CAREFUL_STEPS;
-            walker.care = match (walker.sampler.is_careful() || is_early, are_few) {
-                (true, _) => Care::Full,
-                (false, true) => Care::Exact,
-                (false, false) => walker.plan.care,
-            };
-            walker.random = Random::of_probe(walker.plan.seed, number);
-            walker.collect_garbage();
-            walker.jump_to_start();
-            if let Err(Stop::Search(end)) = probe(walker, &mut menu, states) {
-                return Err(end);
-            }
-            walker.walked.probes += 1;
-            walker.walked.bytes = walker.walked.bytes.max(walker.world.bytes());
-        }
-        Ok(())
-    })
-}
-
-/// Walks until the probe is deep enough, or nothing can change any more.
-fn probe(walker: &mut Walker<'_>, menu: &mut Menu, states: u64) -> Result<(), Stop> {
-    walker.interrupt_inits(states)?;
-    menu.fill(&walker.world, |_| true);
-    while walker.depth() < walker.plan.deepest && !walker.is_over() {
-        let spent =
-            [(walker.walked.states >= states, Budget::States), (walker.is_too_large(), Budget::Memory)];
-        if let Some((_, budget)) = spent.into_iter().find(|(is_spent, _)| *is_spent) {
-            walker.check_invariants()?;
-            return Err(End::spent(budget).into());
-        }
-        if menu.step(walker)?.is_none() {
-            break;
-        }
-    }
-    Ok(walker.check_invariants()?)
-}
 
 /// The place of an event in a [`Menu`].
 #[derive(Clone, Copy)]
