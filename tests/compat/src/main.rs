@@ -3,6 +3,7 @@
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
 mod fifth;
+mod seventh;
 mod sixth;
 #[macro_use]
 mod third;
@@ -129,6 +130,15 @@ fn main() -> ExitCode {
         Ok("foreign") => {
             sixth::progress::resume_foreign();
             println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("queues") => {
+            seventh::progress::resume();
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("submission") => {
+            seventh::submission::lay_over_handout(&Vec::from_iter(std::env::args().skip(1)));
             return ExitCode::SUCCESS;
         }
         _ => {}

@@ -26,3 +26,7 @@ mod fifth {
 mod sixth {
     mod api;
 }
+
+mod seventh {
+    mod api;
+}
