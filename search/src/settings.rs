@@ -30,7 +30,7 @@ pub struct Settings {
     /// The states in which the system may come to rest. A state is stuck if no event except a crash or an optional action
     /// changes anything, and none of these predicates holds. `None` if stuck states are not looked for; an empty list for a system that
     /// must never come to rest. A state that is not expanded, because of a prune or of [`max_depth`](Self::max_depth),
-    /// is not checked for this.
+    /// is not checked for this. A [`Query`](crate::Query) also finds the states that only a duplicate can change.
     pub stuck: Option<Vec<Predicate>>,
     /// The links over which messages arrive, and the nodes whose timers fire.
     pub delivery: Delivery,

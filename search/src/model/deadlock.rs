@@ -109,13 +109,19 @@ const CHOICES_MAX: usize = 32;
 /// Returns whether no message, timer or fair action changes a state. A handler that chooses counts as a whole, and an
 /// event that waits for an overdue lease to expire counts too.
 pub(crate) fn is_idle(state: &State, delivery: &Delivery) -> bool {
+    is_idle_without(state, delivery, &[])
+}
+
+/// Returns the same if some events do not count.
+pub(crate) fn is_idle_without(state: &State, delivery: &Delivery, ignored: &[Event]) -> bool {
     let state = &state.untimed();
     let is_optional = |event: &Event| {
         let Event::Fire { node, timer } = event else { return false };
         let mut nodes = state.addresses.iter().zip(&state.locals);
         nodes.any(|(address, local)| address == node && local.is_optional(timer))
     };
-    let events = state.events(delivery);
+    let mut events = state.events(delivery);
+    events.retain(|event| !ignored.contains(event));
     events.iter().all(|event| is_optional(event) || leads_back(state, (state, event), delivery, CHOICES_MAX))
 }
 

@@ -25,8 +25,7 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
         && query.accepts(|query| query.disk = Some(Disk::new("")));
     let reduces = report.details.remarks.would_reduce && query.accepts(|query| query.reduce = true);
     // Walks take the place of the options of a breadth-first search, and of no property.
-    let walks = query.required.is_empty()
-        && query.deferred.is_empty()
+    let walks = query.liveness.is_empty()
         && query.accepts(|query| {
             (query.strategy, query.reduce, query.settings.symmetry) = (Strategy::Guided, false, false);
             (query.disk, query.peers) = (None, None);
@@ -54,6 +53,7 @@ pub enum Syntax {
 enum Suggested {
     AcceptBound,
     Auto,
+    Strict,
     Reduce,
     Checkpoint,
     Capacity(usize),
@@ -67,6 +67,7 @@ impl Suggested {
         match self {
             Self::AcceptBound => "--accept-bound".to_owned(),
             Self::Auto => "--strategy auto".to_owned(),
+            Self::Strict => "--strict".to_owned(),
             Self::Reduce => "--reduce".to_owned(),
             Self::Checkpoint => "--checkpoint target/checkpoint".to_owned(),
             Self::Capacity(messages) => format!("--capacity {messages}"),
@@ -80,6 +81,7 @@ impl Suggested {
         match self {
             Self::AcceptBound => ".accept_bound()".to_owned(),
             Self::Auto => ".auto()".to_owned(),
+            Self::Strict => ".strict()".to_owned(),
             Self::Reduce => ".reduce()".to_owned(),
             Self::Checkpoint => r#".checkpoint("target/checkpoint")"#.to_owned(),
             Self::Capacity(messages) => format!(".capacity({messages})"),
@@ -108,7 +110,17 @@ impl Query {
 
         let mut steps = Vec::new();
         let suggest = |purpose: &str, options: &[Option<Suggested>]| {
-            let options = options.iter().copied().flatten();
+            // Beside another search than a plain one, the model's liveness could stay open in a pass.
+            let mut options = Vec::from_iter(options.iter().copied().flatten());
+            let changes_search = options
+                .iter()
+                .any(|it| matches!(it, Suggested::Auto | Suggested::Reduce | Suggested::Checkpoint));
+            let may_stay_open = |number: &usize| changes_search || self.may_leave_open(*number);
+            options.extend(
+                (!self.strict && self.required.iter().any(may_stay_open)).then_some(Suggested::Strict),
+            );
+
+            let options = options.into_iter();
             let call = match syntax {
                 Syntax::Methods => String::from_iter(options.map(Suggested::method)),
                 Syntax::Flags if self.disk.is_some() => {
@@ -159,11 +171,10 @@ impl Query {
             steps.push(suggest("try a proof with fewer states", &[Some(Suggested::Reduce)]));
         }
 
-        // A strict query rejects a deferred property that reaches its limit, and `auto` would defer it.
-        if self.strict && !self.deferred.is_empty() {
+        // A search that stops early says next to nothing about whole runs.
+        if !self.liveness.is_empty() {
             return steps;
         }
-        let auto = auto.filter(|_| !self.strict || self.required.is_empty());
 
         let pass = match (syntax, self.goals().next()) {
             (Syntax::Flags, Some(_)) => "count a limited search that reaches its goals as a pass",
@@ -181,10 +192,14 @@ impl Query {
         steps
     }
 
-    /// Returns whether the options still combine after a change. A model's own properties always do, since they can be deferred.
+    /// Returns whether a change of the search for violations is possible, and can help. It cannot if an option asks for liveness, which
+    /// needs every state.
     fn accepts(&self, change: fn(&mut Self)) -> bool {
+        if self.asked_liveness().next().is_some() || self.losses.is_some() {
+            return false;
+        }
+
         let mut query = self.clone();
-        query.liveness.truncate(self.liveness.len().saturating_sub(self.required.len()));
         change(&mut query);
         query.validate().is_ok()
     }

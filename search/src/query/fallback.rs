@@ -52,19 +52,18 @@ impl Query {
         }
 
         // These searches replace the report only if they decide more than an accepted bound does.
-        let safety = Self {
-            liveness: Vec::new(),
-            losses: None,
-            required: Vec::new(),
-            accept_bound: false,
-            ..self.clone()
-        };
+        let mut safety = Self { accept_bound: false, ..self.clone() };
+        let has_liveness =
+            self.losses.is_some() || (0..self.liveness.len()).any(|number| !self.may_leave_open(number));
+        if has_liveness {
+            safety.clear_liveness();
+            safety.losses = None;
+        }
         let absent = &mut |_, _: &dyn Fn(&mut Self)| Err(Unsearched::<QueryError>::Absent);
         let mut second = safety.run_attempts(Some(start), absent, Some(fallback))?;
         let states = counted(first.results.stats.states, "state");
         let note =
             format!("breadth-first search was inconclusive after {states}, so the strategy `auto` followed");
-        let has_liveness = !self.liveness.is_empty() || self.losses.is_some();
         match second.conclusion {
             Conclusion::Failed | Conclusion::GoalNotFound => {
                 second.ledger.open_properties(self, false);

@@ -29,6 +29,16 @@ impl Query {
             false => &self.reachable,
         }
     }
+
+    /// Returns the status of a goal that a search has not reached. A failure must not depend on the capacity.
+    fn status_of_miss(&self, goal: &Predicate, is_cut_by_capacity: bool) -> Status {
+        let Some(capacity) = self.capacity.filter(|_| is_cut_by_capacity) else { return Status::Missed };
+        let reason = format!(
+            "`{}` is not reached within a capacity of {capacity}, and may need longer queues; raise `capacity`",
+            goal.name()
+        );
+        Status::Undecided { reason }
+    }
 }
 
 /// The outcome of one search for a goal.
@@ -36,6 +46,7 @@ struct Found {
     results: Results,
     usage: Usage,
     is_reduced: bool,
+    is_cut_by_capacity: bool,
     /// The goal without the states in which it holds only because it skips a node that is down, if the search ended in such a state.
     stricter: Option<Predicate>,
 }
@@ -105,7 +116,8 @@ impl Run<'_> {
             if !query.settings.goals.is_empty() {
                 // The search for violations would have ended at one of these.
                 if number < query.settings.goals.len() {
-                    self.report.ledger.settle(key, Status::Missed);
+                    let is_cut = self.report.details.remarks.crowding.has_cut;
+                    self.report.ledger.settle(key, self.query.status_of_miss(goal, is_cut));
                 }
                 continue;
             }
@@ -153,7 +165,8 @@ impl Run<'_> {
                         _ => None,
                     };
                     let omissions = Vec::from_iter(rest);
-                    self.report.ledger.settle(key, Entry { omissions, ..Status::Missed.into() });
+                    let status = self.query.status_of_miss(goal, found.is_cut_by_capacity);
+                    self.report.ledger.settle(key, Entry { omissions, ..status.into() });
                 }
                 // Only a breadth-first search knows the nearest state.
                 let is_worse =
@@ -231,6 +244,7 @@ impl Run<'_> {
     ) -> Result<Found, QueryError> {
         self.announce(&format!("the goal `{}`", goal.name()), is_lazy);
         let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
+        let mut is_cut_by_capacity = false;
         let settings = settings.goal(goal.clone());
         let mut warnings = Warnings::default();
         let results =
@@ -240,6 +254,7 @@ impl Run<'_> {
                     shares.serve(paused, &mut |_| true)
                 })?;
                 is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
+                is_cut_by_capacity = details.remarks.crowding.has_cut;
                 if matches!(results.verdict, Verdict::GoalFound { .. }) {
                     usage = vacuity::of_predicate(goal, &starts[0]);
                     skipping = stricter(goal, &self.settings, starts, &results);
@@ -247,6 +262,6 @@ impl Run<'_> {
                 Ok(results)
             })?;
         self.report.ledger.warnings.merge(warnings);
-        Ok(Found { results, usage, is_reduced, stricter: skipping })
+        Ok(Found { results, usage, is_reduced, is_cut_by_capacity, stricter: skipping })
     }
 }

@@ -104,7 +104,7 @@ pub(super) struct Ledger {
     /// The kinds of links of all systems.
     pub(super) links: SortedSet<Links>,
     /// Whether a drawn system has a liveness property. Only those of the query's own are checked.
-    has_drawn_liveness: bool,
+    pub(super) has_drawn_liveness: bool,
     pub(super) warnings: Warnings,
 }
 
@@ -128,15 +128,23 @@ impl Ledger {
         if query.settings.stuck.is_some() {
             open(Kind::Deadlock, 0, "no deadlock", None);
         }
-        for (number, property) in query.liveness.iter().enumerate() {
-            open(kind_of(property), number, &property.name(), None);
-        }
-        for (number, name) in (query.liveness.len()..).zip(query.deferred.iter().map(Liveness::name)) {
-            open(Kind::Liveness, number, &name, Some(Omission::Unchecked(name.clone())));
-        }
         if let Some(name) = query.guidance.healing().map(|healing| healing.name()) {
             let heals = matches!(query.strategy, Strategy::Guided | Strategy::Auto);
             open(Kind::Healing, 0, name, (!heals).then(|| Omission::Healing(name.to_owned())));
+        }
+        self.open_liveness(query, is_lazy, !query.settings.goals.is_empty());
+    }
+
+    /// Opens the liveness properties of a query at one pace, or lists them as left out.
+    pub(super) fn open_liveness(&mut self, query: &Query, is_lazy: bool, is_left_out: bool) {
+        for (number, property) in query.liveness.iter().enumerate() {
+            let key = Key::new(kind_of(property), number, is_lazy);
+            self.open(key, &property.name());
+            if is_left_out {
+                // Another obligation has the omission of lazy clients.
+                let omissions = Vec::from_iter((!is_lazy).then(|| Omission::Unchecked(property.name())));
+                self.settle(key, Entry { omissions, ..Status::LeftOut.into() });
+            }
         }
     }
 
@@ -168,11 +176,6 @@ impl Ledger {
     /// Adds the entries of a search of one of several systems, apart from its goals.
     pub(super) fn adopt(&mut self, system: usize, other: &Self) {
         for (key, account) in other.accounts.iter().filter(|(key, _)| key.kind != Kind::Goal) {
-            if system != OWN && key.kind == Kind::Liveness && account.best().status == Status::LeftOut {
-                self.has_drawn_liveness = true;
-                continue;
-            }
-
             let mut key = Key { system, ..*key };
             // A search that ignores failed invariants gives the others lower numbers.
             while self.accounts.get(&key).is_some_and(|known| known.name != account.name) {
@@ -185,6 +188,11 @@ impl Ledger {
         self.warnings.merge(other.warnings.clone());
         self.types.extend(other.types.get(&OWN).map(|types| (system, types.clone())));
         other.actions.iter().for_each(|(action, happened)| self.note_action(action.clone(), *happened));
+    }
+
+    /// Returns the best result for an obligation, if it was opened.
+    pub(super) fn status(&self, key: Key) -> Option<&Status> {
+        self.accounts.get(&key).map(|account| &account.best().status)
     }
 
     /// Returns the obligations of the query's own system, each with its name and its best entry.

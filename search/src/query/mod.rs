@@ -8,7 +8,6 @@ pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
 mod covered;
-mod deferred;
 mod fallback;
 mod goals;
 pub(crate) mod keep_going;
@@ -163,22 +162,21 @@ pub struct Query {
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.
     pub reachable: Vec<Predicate>,
-    /// The liveness properties. They are checked if the search finds no failure.
+    /// The liveness properties. They get a search of their own, with any strategy, if the others find no failure.
     pub liveness: Vec<Liveness>,
     /// The number of messages that the checks of deadlock and liveness may lose. With any number, even 0, a crash can also fall
-    /// between two sends. With `None`, every message arrives in the end.
+    /// between two sends. With `None`, every message arrives at least once.
     pub losses: Option<u16>,
     /// The most messages on each link that consumes them, which makes a system that retries forever finite.
     ///
-    /// It bounds the exhaustive searches and the checks of liveness, and a pass states it. Every counterexample is an execution on
-    /// unbounded links, so walks ignore it, and a deadlock or a livelock that only the bound causes is inconclusive.
+    /// It bounds the exhaustive searches and the checks of liveness, and a pass states it if it has cut an execution. Every counterexample is
+    /// an execution on unbounded links, so walks ignore it, and a missed goal, a deadlock or a livelock that it may have caused is
+    /// inconclusive.
     pub capacity: Option<u16>,
     /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
     pub assumptions: Vec<Predicate>,
-    /// The required properties that do not combine with the other options, and so need [a search of their own](deferred).
-    deferred: Vec<Liveness>,
-    /// The names of the other required properties. One that a prune leaves open is an omission too.
-    required: Vec<String>,
+    /// The numbers of the liveness properties that the system [requires](Self::require).
+    required: Vec<usize>,
     /// Whether a skipped field, or another [suspicious](crate::Omission::is_suspicious) omission, prevents a pass.
     pub strict: bool,
 
@@ -219,26 +217,31 @@ impl Query {
         Self { reachable: scenario.goals.clone(), ..Self::new(settings) }
     }
 
-    /// Adds the requirements of a system. Call it last: a property that the other options rule out gets a plain search of its own. It is an
-    /// [omission](crate::Omission::Unchecked) if that search reaches its limit, and in a query that only walks or ends at a goal.
+    /// Adds the requirements of a system. Call it last.
+    ///
+    /// A required liveness property is an [omission](crate::Omission::Unchecked) if a prune leaves it open, or the query ends at a goal. So
+    /// it is if only its own search reaches the limit, beside another search than a plain one. The query can then pass on its other
+    /// properties, unless it is [strict](Self::strict).
     pub fn require(&mut self, requirements: &Requirements) {
         self.assumptions.extend_from_slice(&requirements.assumptions);
-        let leads_to = requirements
-            .leads_to
-            .iter()
-            .cloned()
-            .map(|(trigger, response)| Liveness::LeadsTo(trigger, response));
-        for property in
-            leads_to.chain(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways))
-        {
-            let name = property.name();
-            self.liveness.push(property);
-            if self.validate().is_ok() {
-                self.required.push(name);
-            } else {
-                self.deferred.extend(self.liveness.pop());
-            }
+
+        let first = self.liveness.len();
+        for (trigger, response) in &requirements.leads_to {
+            self.liveness.push(Liveness::LeadsTo(trigger.clone(), response.clone()));
         }
+        self.liveness.extend(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways));
+        self.required.extend(first..self.liveness.len());
+    }
+
+    /// Returns the liveness properties that its options ask for.
+    fn asked_liveness(&self) -> impl Iterator<Item = &Liveness> {
+        let all = self.liveness.iter().enumerate();
+        all.filter(|(number, _)| !self.required.contains(number)).map(|(_, property)| property)
+    }
+
+    fn clear_liveness(&mut self) {
+        self.liveness.clear();
+        self.required.clear();
     }
 
     /// Returns the [profile](fn@crate::profile) of the states within the query's limits and assumptions.

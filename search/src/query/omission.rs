@@ -41,7 +41,7 @@ pub enum Omission {
     Assumed(String),
     /// In the checks of deadlock and liveness, the executions that lose more messages than this.
     Losses(u16),
-    /// A required liveness property that the strategy, a prune or the limit of its own search leaves undecided.
+    /// A required liveness property that a prune or the limit of its search leaves undecided, or a goal that ends the query.
     Unchecked(String),
     /// The executions in which a client handles an event between two commands; see [`Pace`](framework::testing::Pace).
     IdleClients,
@@ -79,12 +79,21 @@ pub enum Omission {
     DrawnLiveness,
     /// The executions in which a link holds more messages than this; see [`Query::capacity`].
     Capacity(u16),
+    /// The steps that send these messages, for which the capacity never leaves room: `Receipt from server1 to server2`.
+    NeverFits(String),
 }
 
 impl Omission {
     /// Returns whether it points to a mistake in the model, and so fails a [strict](Query::strict) query.
     pub fn is_suspicious(&self) -> bool {
-        matches!(self, Self::SkippedField(_) | Self::Vacuous(_) | Self::Unchecked(_) | Self::SkipsNode(_))
+        matches!(
+            self,
+            Self::SkippedField(_)
+                | Self::Vacuous(_)
+                | Self::Unchecked(_)
+                | Self::SkipsNode(_)
+                | Self::NeverFits(_)
+        )
     }
 
     /// Returns some omissions as one line that begins with `left out:`, unless there are none.
@@ -191,6 +200,7 @@ impl fmt::Display for Omission {
             Self::UnknownReceiver(message) => write!(f, "{message}, an address that no node has"),
             Self::DrawnLiveness => f.write_str("liveness in the generated systems"),
             Self::Capacity(count) => write!(f, "more than {} on a link", counted((*count).into(), "message")),
+            Self::NeverFits(sends) => write!(f, "the step that sends {sends}, which never finds room"),
         }
     }
 }
@@ -218,7 +228,7 @@ pub(super) fn of_system(
     omissions.extend(results.coverage.unknown_receivers.iter().cloned().map(Omission::UnknownReceiver));
     omissions.extend(of_messages(&query.settings, start));
     omissions.extend(of_budgets(&remarks.actions));
-    omissions.extend(of_capacity(query, start).filter(|_| !query.strategy.samples()));
+    omissions.extend(of_capacity(query, remarks.crowding.has_cut));
     let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;
     omissions.extend(query.settings.max_depth.filter(has_cut_a_walk).map(Omission::Depth));
     omissions
@@ -240,8 +250,9 @@ fn of_messages(settings: &Settings, start: &State) -> Vec<Omission> {
     omissions
 }
 
-pub(super) fn of_capacity(query: &Query, start: &State) -> Option<Omission> {
-    query.capacity.filter(|_| start.links().consume()).map(Omission::Capacity)
+/// Lists the capacity, as a prune, only if it has cut something.
+pub(super) fn of_capacity(query: &Query, has_cut: bool) -> Option<Omission> {
+    query.capacity.filter(|_| has_cut).map(Omission::Capacity)
 }
 
 pub(super) fn of_budgets(actions: &[ActionUse]) -> impl Iterator<Item = Omission> {

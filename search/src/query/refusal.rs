@@ -138,15 +138,11 @@ impl Query {
                 None => Ok(()),
             }
         };
-        let has_liveness = !self.liveness.is_empty() || !self.deferred.is_empty();
-        if self.uses(Feature::Losses) && !has_liveness && self.settings.stuck.is_none() {
+        if self.uses(Feature::Losses) && self.liveness.is_empty() && self.settings.stuck.is_none() {
             let needs = "a check of deadlock or liveness, since safety always covers loss";
             return Err(Refusal { feature: Feature::Losses, needs, conflict: None });
         }
-        let liveness: Vec<Feature> =
-            self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
         if self.strategy.samples() {
-            refuse(&liveness, "all states", &[strategy])?;
             // `auto` applies it to its breadth-first searches.
             let symmetry = (self.strategy != Strategy::Auto).then_some(Symmetry);
             let exhaustive = Vec::from_iter(symmetry.into_iter().chain([Reduce, Checkpoint, Processes]));
@@ -156,12 +152,11 @@ impl Query {
             let needs = "the strategy `random`";
             return Err(Refusal { feature: Feature::Probes, needs, conflict: None });
         }
-        refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
-        refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
+        let liveness = Vec::from_iter(self.asked_liveness().map(Liveness::feature).chain([Feature::Losses]));
+        refuse(&liveness, "all states", &[UntilGoal])?;
         refuse(&[Checkpoint], "a single process", &[Processes])?;
         refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
-        let single = [&[UntilGoal], &liveness[..], &[Checkpoint, Processes]].concat();
-        refuse(&[KeepGoing], "a search that it can repeat in memory", &single)
+        refuse(&[KeepGoing], "a search that it can repeat in memory", &[UntilGoal, Checkpoint, Processes])
     }
 
     /// Returns the warning about an option for crashes or restarts that has no effect.

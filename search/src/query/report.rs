@@ -12,7 +12,7 @@ use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::Feature;
 use super::witness::Witness;
-use super::{DEFAULT_STATES, Query, advice};
+use super::{DEFAULT_STATES, Query, Strategy, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
 use crate::model::state::State;
@@ -41,8 +41,8 @@ pub struct Report {
     pub missed: Option<Missed>,
     /// The answer to each [`Liveness::CanFinish`](crate::Liveness::CanFinish), with the name of its goal.
     pub can_finish: Vec<(String, CanFinish)>,
-    /// The reasons why checks of deadlock or liveness have no answer although no limit ended them: an assumption or a prune cuts runs
-    /// short.
+    /// The reasons why properties have no answer, other than the limit of the main search: an assumption, a prune or the capacity cuts runs
+    /// short, or all properties were left out.
     pub undecided: Vec<String>,
     /// The omissions of the search; empty if it found a failure.
     pub omissions: Vec<Omission>,
@@ -133,13 +133,17 @@ impl Report {
     /// Derives the conclusion, and all that explains it, from the ledger. No other code sets these.
     pub(super) fn concluded(mut self, query: &Query) -> Self {
         let omissions = self.ledger.omissions();
+        self.obligations = self.ledger.obligations();
         self.conclusion = match self.ledger.conclusion(query.accept_bound) {
             Conclusion::Passed if query.strict && omissions.iter().any(Omission::is_suspicious) => {
                 Conclusion::Vacuous
             }
+            Conclusion::Passed if let Some(reason) = nothing_decided(&self.obligations) => {
+                self.undecided.push(reason);
+                Conclusion::Undecided
+            }
             conclusion => conclusion,
         };
-        self.obligations = self.ledger.obligations();
         if query.is_unlimited() && self.results.verdict == Verdict::BudgetSpent(Budget::States) {
             self.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
         }
@@ -159,6 +163,9 @@ impl Report {
             self.missed = self.missed.or(self.misses.remove(&key.number));
         }
         self.warnings = self.ledger.warnings.of_report(&self.omissions, &self.missed_goals);
+        if self.conclusion == Conclusion::Passed && query.settings.goals.is_empty() {
+            self.warnings.splice(..0, self.omissions.iter().filter_map(unproved_liveness));
+        }
         if let Some(pile) =
             self.details.remarks.pile.as_ref().filter(|_| self.conclusion == Conclusion::Undecided)
         {
@@ -204,6 +211,32 @@ impl Report {
     }
 }
 
+/// Returns the reason why a query does not pass if it has properties, and has left out all of them.
+fn nothing_decided(obligations: &[Obligation]) -> Option<String> {
+    let is_property =
+        |it: &&Obligation| !matches!(it.kind, Kind::Handlers | Kind::Systems) && !it.lazy_clients;
+    let properties = Vec::from_iter(obligations.iter().filter(is_property));
+    if properties.iter().any(|it| it.status != Status::LeftOut) {
+        return None;
+    }
+
+    let Obligation { kind, name, .. } = properties.first()?;
+    Some(match kind {
+        Kind::Healing => format!(
+            "the check has decided no property: `{name}` needs `auto` or guided walks, with all links and timers on"
+        ),
+        _ => format!("the check has decided no property: `{name}` is neither proved nor refuted"),
+    })
+}
+
+/// Returns the warning for a pass with this omission, if it is a liveness property.
+fn unproved_liveness(omission: &Omission) -> Option<String> {
+    let Omission::Unchecked(name) = omission else { return None };
+    Some(format!(
+        "LIVENESS IS NOT PROVED: the check passes, but the protocol may violate `{name}`; with `strict` it would not pass"
+    ))
+}
+
 /// Returns a note for each property of fair runs that holds at every pace at which it was to be checked.
 fn confirmations(obligations: &[Obligation], omissions: &[Omission]) -> impl Iterator<Item = String> {
     let is_confirmed = |first: &&Obligation| {
@@ -229,7 +262,11 @@ impl Query {
                 ends.iter().filter(|end| self.reachable.iter().all(|goal| goal.name() != end.name()));
             goals.extend(others.cloned());
         }
-        record_with_goals(results, &self.settings, &goals, origin, self.strategy.name())
+
+        // The search for liveness is breadth first, unlike the walks that find a livelock after healing.
+        let is_of_liveness = matches!(&results.verdict, Verdict::Livelock { goal, .. } if self.liveness.iter().any(|it| it.name() == *goal));
+        let strategy = if is_of_liveness { Strategy::Bfs } else { self.strategy };
+        record_with_goals(results, &self.settings, &goals, origin, strategy.name())
     }
 
     /// Records the way to the state nearest to a missed goal, or else into a trap.

@@ -52,7 +52,7 @@ impl Query {
         report.ledger.open_properties(self, false);
         report.ledger.open_goals(self);
         Run { query: self, start, settings, report: &mut report }.answer(pause)?;
-        self.check_deferred(start, &mut report)?;
+        self.check_liveness(start, &mut report)?;
         self.fall_back(start, report.concluded(self))
     }
 
@@ -147,29 +147,33 @@ impl Run<'_> {
         // Walks always end at a limit.
         let has_walked = self.query.strategy.samples()
             && matches!(first.verdict, Verdict::BudgetSpent(Budget::States | Budget::Probes));
-        let lazy = if first.repeats_lazily && (is_enough || has_walked) {
-            self.check_safety(true, pause)?
-        } else {
-            None
-        };
+        if first.repeats_lazily && (is_enough || has_walked) {
+            self.check_safety(true, pause)?;
+        }
         if is_enough {
             self.reach_goals()?;
             self.fall_back_for_goals()?;
         }
-        [first].iter().chain(&lazy).try_for_each(|safety| self.check_liveness(safety))
+        Ok(())
     }
 
     /// Notes what the next search looks for.
     pub(super) fn announce(&self, aim: &str, is_lazy: bool) {
-        let Some(running) = &self.query.running else { return };
         let method = match self.query.strategy {
-            // The searches of `auto` interrupt each other.
-            _ if self.query.is_turn => "with `auto`",
             Strategy::Bfs if self.query.reduce => "with the reduction",
             Strategy::Bfs => "breadth first",
             Strategy::Random => "with random walks",
             Strategy::Guided | Strategy::Auto => "with guided walks",
         };
+        self.announce_with(aim, method, is_lazy);
+    }
+
+    /// Does the same for a search that does not follow the query's strategy.
+    pub(super) fn announce_with(&self, aim: &str, method: &str, is_lazy: bool) {
+        let Some(running) = &self.query.running else { return };
+
+        // The searches of `auto` interrupt each other.
+        let method = if self.query.is_turn { "with `auto`" } else { method };
         let clients = if is_lazy && !self.query.is_turn { ", clients pausing between commands" } else { "" };
 
         if let Ok(mut running) = running.lock() {

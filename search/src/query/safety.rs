@@ -26,26 +26,9 @@ use crate::strategy::work::Pause;
 
 /// A search that found nothing, or nothing further, as later ones need it.
 pub(super) struct Safety {
-    pub(super) is_lazy: bool,
     pub(super) verdict: Verdict,
     /// Whether the same search with lazy clients has to follow.
     pub(super) repeats_lazily: bool,
-    /// Whether it leaves deadlock to the liveness checks.
-    pub(super) leaves_deadlock: bool,
-    pub(super) bounds: Vec<Omission>,
-}
-
-impl Safety {
-    /// Stands for searches that have settled deadlock, and whose bounds are in the ledger.
-    pub(super) fn at_pace(is_lazy: bool) -> Self {
-        Self {
-            is_lazy,
-            verdict: Verdict::Exhausted,
-            repeats_lazily: false,
-            leaves_deadlock: false,
-            bounds: Vec::new(),
-        }
-    }
 }
 
 /// The facts that need a search's start, which only lives as long as the search.
@@ -122,8 +105,7 @@ impl Run<'_> {
             // A search that ignores failures establishes nothing, but lazy clients may show further ones.
             Some(seen) if has_failed => self.repeats_lazily(seen).then(|| {
                 self.report.ledger.open_properties(self.query, true);
-                let (verdict, bounds) = (results.verdict.clone(), Vec::new());
-                Safety { is_lazy, verdict, repeats_lazily: true, leaves_deadlock: false, bounds }
+                Safety { verdict: results.verdict.clone(), repeats_lazily: true }
             }),
             seen => seen.and_then(|seen| self.settle_safety(&results, seen, is_lazy)),
         };
@@ -242,13 +224,10 @@ impl Run<'_> {
             );
             ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
         }
-        if let Some(capacity) = query.capacity.filter(|it| remarks.longest_burst > usize::from(*it)) {
-            let burst = remarks.longest_burst;
-            let effect =
-                if seen.links.may_lose() { "some of them are always lost" } else { "it never happens" };
-            ledger.warnings.add(format!(
-                "a step sends {burst} messages on one link, so with a capacity of {capacity} {effect}; raise `capacity` to {burst}"
-            ));
+        for step in &remarks.crowding.never_fitting {
+            let omission = Omission::NeverFits(step.sends.clone());
+            ledger.warnings.explain(omission.clone(), step.warning(seen.links));
+            bounds.push(omission);
         }
         let scope = Status::of(results, query.strategy.samples());
         let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
@@ -294,12 +273,6 @@ impl Run<'_> {
             ledger.settle(key, entry);
         }
         let verdict = results.verdict.clone();
-        verdict.is_without_finding().then_some(Safety {
-            is_lazy,
-            verdict,
-            repeats_lazily,
-            leaves_deadlock,
-            bounds,
-        })
+        verdict.is_without_finding().then_some(Safety { verdict, repeats_lazily })
     }
 }

@@ -42,9 +42,6 @@ impl Report {
                     "goal not found: no visited state satisfies `{goals}`; the prune `{prune}` cut the search short"
                 )
             }
-            Conclusion::GoalNotFound if let Some(beyond) = capacity => {
-                format!("goal not found: no visited state satisfies `{goals}`, but it may take {beyond}")
-            }
             Conclusion::GoalNotFound if *verdict == Verdict::Exhausted && !is_cut => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
             }

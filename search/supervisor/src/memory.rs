@@ -8,8 +8,16 @@ use portable::os::{memory, usage};
 /// The memory that is assumed if the system does not report it.
 const UNKNOWN_MACHINE: u64 = 4 << 30;
 
-/// Returns three quarters of the memory that is available to this process now.
+/// Returns three quarters of the memory that is available to this process now, and less if it has inherited a limit on its address space.
 pub fn default_limit() -> u64 {
+    // Growing tables take up to four times their size. A supervisor sets only the soft limit, and allows for that itself.
+    let granted = memory::address_space().hard.map_or(u64::MAX, |bytes| bytes / 4);
+    limit_of_machine().min(granted)
+}
+
+/// Returns three quarters of the memory that is available to all processes together.
+#[doc(hidden)]
+pub fn limit_of_machine() -> u64 {
     usage::machine_memory().map_or(UNKNOWN_MACHINE, |machine| machine.available) / 4 * 3
 }
 

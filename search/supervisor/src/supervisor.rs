@@ -93,7 +93,7 @@ pub fn limit_memory_of_search(max_memory: Option<u64>, threads: usize) {
 }
 
 fn room(max_memory: Option<u64>) -> u64 {
-    let usual = crate::memory::default_limit();
+    let usual = crate::memory::limit_of_machine();
     let search = max_memory.unwrap_or(usual);
     search.saturating_mul(2).min(search.max(usual / 3 * 4))
 }

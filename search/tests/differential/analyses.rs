@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ahash::AHashSet;
+use ahash::{AHashMap, AHashSet};
 use framework::Address;
 use framework::testing::predicate::Part;
 use search::{FinishAnswer, ProfileItem, Settings};
@@ -15,6 +15,7 @@ use super::case::Case;
 use super::claims::{Claim, Observable, SO_FAR};
 use super::enumerator::{Input, Local, World};
 use super::generator::Feature::*;
+use super::graph::Graph;
 use super::liveness::Judge;
 use super::nodes::address;
 use super::program::{Fields, Program};
@@ -126,11 +127,24 @@ fn traps_are_counted_as_by_the_enumerator() {
         // As in a search for deadlocks, a crash that only uses up a restart is a step.
         let (ends, max_depth) = (Some(Vec::new()), question.max_depth);
         let answer = Question { ends, max_depth, ..Question::open(&case) }.judge(&case);
-        let is_whole = !answer.is_cut && case.prune.take().is_none();
-        let judge = Judge::new(&case, &case.graph);
-        let visited = |state: &usize| answer.depths.contains_key(state);
-        let goal_states = judge.among(goal).filter(visited).count() as u64;
-        let traps: Vec<usize> = judge.traps(goal).into_iter().filter(visited).collect();
+        // Debts make a trap deeper than its state of the system.
+        let has_debts = case.has(Duplicating);
+        let is_whole = !answer.is_cut && case.prune.take().is_none() && !(has_debts && max_depth.is_some());
+        let Some(owing) = Graph::for_liveness(&case.setup, None) else {
+            return tally.count("too many debts");
+        };
+        let graph = if has_debts { &owing } else { &case.graph };
+        let judge = Judge::new(&case, graph);
+
+        let numbers: AHashMap<&World, usize> = case.graph.worlds.iter().zip(0..).collect();
+        let visited = |states: Vec<usize>| -> BTreeSet<usize> {
+            let systems = states.into_iter().map(|state| numbers[&graph.worlds[state].system()]);
+            systems.filter(|state| answer.depths.contains_key(state)).collect()
+        };
+        let goal_states = visited(judge.among(goal).collect()).len() as u64;
+        let mut traps = judge.traps(goal);
+        let deadlocks = visited(traps.iter().copied().filter(|trap| graph.is_at_rest(*trap)).collect());
+        traps = Vec::from_iter(visited(traps));
         let found = with_any_threads(
             &question.query(&case).settings,
             |settings| search::can_always_finish(&case.starts[0], settings, &predicate),
@@ -150,8 +164,7 @@ fn traps_are_counted_as_by_the_enumerator() {
                 );
                 tally.count(if is_whole { "trap" } else { "trap within a limit" });
                 if is_whole {
-                    let rests = |trap: &&usize| case.graph.is_at_rest(**trap);
-                    assert_eq!(trap.at_rest, traps.iter().filter(rests).count() as u64);
+                    assert_eq!(trap.at_rest, deadlocks.len() as u64);
                     assert_eq!(
                         (trap.exhausted, trap.traps, trap.goal_states),
                         (true, traps.len() as u64, goal_states)
@@ -159,7 +172,9 @@ fn traps_are_counted_as_by_the_enumerator() {
                     // Crashes in `init` are events of the trace, but not steps of the graph.
                     let least = traps.iter().map(|trap| answer.depths[trap]).min().unwrap();
                     let in_init = case.start_depths.iter().map(|(depth, _)| *depth).max().unwrap();
-                    assert!((least..=least + in_init).contains(&trap.state.depth()));
+                    assert!(
+                        least <= trap.state.depth() && (has_debts || trap.state.depth() <= least + in_init)
+                    );
                 }
             }
             FinishAnswer::NotDecided { reason, probe } => {

@@ -6,7 +6,7 @@ use search::{Query, State, Trace};
 use search_tests::dice::Dice;
 
 use super::claims::{Claim, Observable};
-use super::enumerator::{CAPACITY, Event, Input, Semantics, World, load};
+use super::enumerator::{CAPACITY, Enumerator, Event, Input, Semantics, World, load};
 use super::generator::{Feature, Setup, features};
 use super::graph::Graph;
 use super::program::FIRST_CLIENT;
@@ -130,8 +130,8 @@ impl Case {
     /// Returns whether the assumption fails after every `init` that no crash interrupts.
     pub(super) fn cannot_start(&self) -> bool {
         self.excluded.is_some() && self.has(Feature::InitChoices) && {
-            let graph = Graph::of(&self.setup, Semantics::Liveness { losses: None }, usize::MAX).unwrap();
-            graph.worlds[..graph.starts].iter().all(|world| world.crashes > 0 || self.excludes(world))
+            let starts = Enumerator::new(&self.setup, Semantics::Liveness { losses: None }).starts();
+            starts.iter().all(|world| world.crashes > 0 || self.excludes(world))
         }
     }
 

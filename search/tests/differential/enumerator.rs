@@ -73,6 +73,8 @@ pub(super) struct World {
     /// Sorted; on ordered links only by sender and receiver.
     pub(super) network: Vec<Message>,
     pub(super) consumes: bool,
+    /// For liveness on duplicating links, the messages that have not arrived since they were last sent. Sorted.
+    owed: Vec<Message>,
     pub(super) timings: Timings,
     pub(super) crashes: u8,
     pub(super) restarts: u8,
@@ -96,6 +98,16 @@ impl World {
         self.nodes.each_ref().map(|local| &local.timers[..])
     }
 
+    /// Returns the world without the record of what duplicating links owe or have lost.
+    pub(super) fn system(&self) -> Self {
+        let losses = if self.consumes { self.losses } else { 0 };
+        Self { owed: Vec::new(), losses, ..self.clone() }
+    }
+
+    pub(super) fn has_debts(&self) -> bool {
+        !self.owed.is_empty()
+    }
+
     /// Returns whether some `init` waits for a choice.
     pub(super) fn is_starting(&self) -> bool {
         self.nodes.iter().flat_map(|local| &local.open).any(|open| open.input == Input::Init)
@@ -110,6 +122,8 @@ pub(super) struct Step {
     pub(super) is_fault: bool,
     /// Whether it begins an optional action, which never has to happen either, but may do so forever.
     pub(super) is_optional: bool,
+    /// Whether it delivers a message that is not owed, of which the same is true.
+    pub(super) is_duplicate: bool,
     /// Whether it changes a node or the network.
     pub(super) changes: bool,
     /// Whether its handler panics in the fragile variant of the system.
@@ -121,7 +135,7 @@ pub(super) struct Step {
 
 impl Step {
     pub(super) fn is_certain(&self) -> bool {
-        !self.is_fault && !self.is_optional
+        !self.is_fault && !self.is_optional && !self.is_duplicate
     }
 }
 
@@ -130,7 +144,8 @@ impl Step {
 pub(super) enum Semantics {
     /// A choice is an event, and a lost message is one that has not arrived.
     Safety,
-    /// A handler with all its choices is one step, and so is a loss. Histories play no part.
+    /// A handler with all its choices is one step, and so is a loss. Every debt is kept until its message arrives or is lost.
+    /// Histories play no part.
     Liveness { losses: Option<u8> },
 }
 
@@ -178,6 +193,7 @@ impl<'a> Enumerator<'a> {
             nodes: Default::default(),
             network: Vec::new(),
             consumes: links != Links::Duplicating,
+            owed: Vec::new(),
             timings: Timings::start(),
             crashes: 0,
             restarts: 0,
@@ -227,9 +243,11 @@ impl<'a> Enumerator<'a> {
             }
         }
         if self.losses().is_some_and(|losses| world.losses < losses) {
-            for (place, message) in world.network.iter().enumerate() {
+            let pending = if world.consumes { &world.network } else { &world.owed };
+            for (place, message) in pending.iter().enumerate() {
                 let mut next = World { losses: world.losses + 1, ..world.clone() };
-                next.network.remove(place);
+                let pending = if world.consumes { &mut next.network } else { &mut next.owed };
+                pending.remove(place);
                 self.found.push((step(message.from, Input::Loss, true), next));
             }
         }
@@ -247,6 +265,10 @@ impl<'a> Enumerator<'a> {
     fn losses(&self) -> Option<u8> {
         let Semantics::Liveness { losses } = self.semantics else { return None };
         losses
+    }
+
+    fn keeps_debts(&self) -> bool {
+        self.setup.links == Links::Duplicating && self.semantics != Semantics::Safety
     }
 
     fn elapse(&self, world: &mut World) {
@@ -274,7 +296,11 @@ impl<'a> Enumerator<'a> {
             };
             let mut next = world.clone();
             let is_loss = next.network.drain(removed).len() > 1;
-            self.begin(next, node, Input::Message(message), is_loss);
+            next.owed.retain(|owed| *owed != message);
+
+            let input = Input::Message(message);
+            let is_duplicate = self.keeps_debts() && !world.owed.contains(&message);
+            self.run(Step { is_duplicate, ..step(node, input, is_loss) }, next, input, &[]);
         }
     }
 
@@ -394,8 +420,17 @@ impl<'a> Enumerator<'a> {
                         Body::Note(value) if to != node => Body::Note(self.setup.program.decoded(value)),
                         _ => body,
                     };
-                    step.sent.push(Message { from: node, to, body });
-                    self.send(&mut world.network, Message { from: node, to, body });
+                    let message = Message { from: node, to, body };
+                    step.sent.push(message);
+                    self.send(&mut world.network, message);
+
+                    let has_receiver = self.setup.program.nodes().any(|node| node == to);
+                    if self.keeps_debts()
+                        && has_receiver
+                        && let Err(place) = world.owed.binary_search(&message)
+                    {
+                        world.owed.insert(place, message);
+                    }
                 }
                 Effect::Persist(value) => {
                     let durable = Some(self.setup.program.decoded(value));
@@ -489,6 +524,7 @@ fn step(node: u8, input: Input, is_fault: bool) -> Step {
         event,
         is_fault,
         is_optional: false,
+        is_duplicate: false,
         changes: false,
         panics: false,
         sent: Vec::new(),

@@ -1,9 +1,12 @@
 //! All states and steps of a random system.
 
-use ahash::AHashMap;
+use ahash::{AHashMap, AHashSet};
 
 use super::enumerator::{Enumerator, Input, Semantics, Step, World};
 use super::generator::Setup;
+
+/// The greatest number of states in a graph for liveness. Its debts can multiply the states of a small system by thousands.
+const LIVENESS_STATES: usize = 4_000;
 
 pub(super) struct Graph {
     pub(super) worlds: Vec<World>,
@@ -19,6 +22,17 @@ impl Graph {
     /// Returns the graph from the initial state, unless it has more than `limit` states.
     pub(super) fn of(setup: &Setup, semantics: Semantics, limit: usize) -> Option<Self> {
         Self::from(Enumerator::new(setup, semantics).starts(), setup, semantics, limit)
+    }
+
+    /// Returns the graph for liveness, unless its debts make it too large.
+    pub(super) fn for_liveness(setup: &Setup, losses: Option<u8>) -> Option<Self> {
+        let limit = if setup.links.consume() { usize::MAX } else { LIVENESS_STATES };
+        Self::of(setup, Semantics::Liveness { losses }, limit)
+    }
+
+    /// Returns the number of states of the system among some states.
+    pub(super) fn count(&self, states: impl IntoIterator<Item = usize>) -> u64 {
+        AHashSet::from_iter(states.into_iter().map(|state| self.worlds[state].system())).len() as u64
     }
 
     pub(super) fn from(
@@ -56,13 +70,15 @@ impl Graph {
         Some(graph)
     }
 
-    /// Returns whether only faults and optional actions can change a state. A handler that chooses counts as a whole.
+    /// Returns whether only faults, duplicates and optional actions can lead to a change of a state. A handler that chooses counts as a whole.
     pub(super) fn is_at_rest(&self, state: usize) -> bool {
         let origin = &self.worlds[state];
         let mut open = vec![(state, None)];
+        let mut seen = AHashSet::from([state]);
         while let Some((state, chooser)) = open.pop() {
-            let counts = |Step { event, is_optional, .. }: &Step| {
+            let counts = |Step { event, is_optional, is_duplicate, .. }: &Step| {
                 !is_optional
+                    && !is_duplicate
                     && !event.is_crash()
                     && event.input != Input::Loss
                     && chooser.is_none_or(|it| it == event.node)
@@ -76,6 +92,8 @@ impl Graph {
                     open.push((*to, Some(step.event.node)));
                 } else if next.nodes != origin.nodes || next.network != origin.network {
                     return false;
+                } else if next.has_debts() && seen.insert(*to) {
+                    open.push((*to, None));
                 }
             }
         }

@@ -289,13 +289,24 @@ impl Question {
             Status::LeftOut if self.property == Property::Healing => {
                 has(|it| matches!(it, Omission::Healing(_)))
             }
-            Status::LeftOut => self.is_check && has(|it| matches!(it, Omission::Unchecked(_))),
+            Status::LeftOut => {
+                let has_another = pass
+                    .obligations
+                    .iter()
+                    .any(|it| it.kind != Kind::Handlers && it.status != Status::LeftOut);
+                self.is_check && has_another && has(|it| matches!(it, Omission::Unchecked(_)))
+            }
             _ => false,
         };
         // A failure at the adaptive pace is also one with lazy clients.
         let concerned =
             if needs_lazy_clients && self.pace != Pace::Lazy { vec![lazy] } else { vec![own, lazy] };
-        assert!(!concerned[0].is_empty(), "the pass does not list the property: {:#?}", pass.obligations);
+        let is_of_drawn_runs = self.drawn.is_some() && has(|it| *it == Omission::DrawnLiveness);
+        assert!(
+            !concerned[0].is_empty() || is_of_drawn_runs,
+            "the pass does not list the property: {:#?}",
+            pass.obligations
+        );
         assert!(
             concerned.iter().flatten().all(excuses),
             "a false pass: {:#?} {:?}",

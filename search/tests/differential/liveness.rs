@@ -34,6 +34,9 @@ pub(super) struct Judge<'a> {
     demands: Demands,
     /// The same if events into excluded states count as disabled.
     relaxed_demands: Demands,
+    rests: Vec<bool>,
+    /// The states from which the system would change, but only in steps that are excluded.
+    hindered: Vec<bool>,
 }
 
 impl<'a> Judge<'a> {
@@ -69,7 +72,9 @@ impl<'a> Judge<'a> {
             relaxed_demands[state].retain(|event| is_allowed(*event) || !is_held_up(event.node));
         }
         let summaries = graph.worlds.iter().map(Observable::summary).collect();
-        Self { graph, summaries, visited, pruned, demands, relaxed_demands }
+        let rests = (0..graph.worlds.len()).map(|state| graph.is_at_rest(state)).collect();
+        let hindered = hindered(graph, &visited);
+        Self { graph, summaries, visited, pruned, demands, relaxed_demands, rests, hindered }
     }
 
     /// Returns the visited states whose summary is in a set.
@@ -87,13 +92,7 @@ impl<'a> Judge<'a> {
         let (fails, is_open) = match property {
             Property::NoDeadlock => {
                 let short = || self.among(!goal).filter(|state| !self.pruned[*state]);
-                let is_hindered = |state: usize| {
-                    let steps = || {
-                        self.graph.edges[state].iter().filter(|(step, _)| step.is_certain() && step.changes)
-                    };
-                    steps().next().is_some() && steps().all(|(_, to)| !self.visited[*to])
-                };
-                (short().any(|state| self.graph.is_at_rest(state)), short().any(is_hindered))
+                (short().any(|state| self.rests[state]), short().any(|state| self.hindered[state]))
             }
             Property::CanFinish if !self.traps(goal).is_empty() => return Conclusion::Trapped,
             Property::CanFinish => (false, self.among(!goal).any(|state| self.pruned[state])),
@@ -114,18 +113,10 @@ impl<'a> Judge<'a> {
 
     /// Returns the states that reach neither the goal nor a pruned state.
     pub(super) fn traps(&self, goal: u128) -> Vec<usize> {
-        let mut traps: Vec<usize> = self.among(!goal).filter(|state| !self.pruned[*state]).collect();
         let mut is_trap = vec![false; self.visited.len()];
-        traps.iter().for_each(|state| is_trap[*state] = true);
-        let escapes = |state: usize, is_trap: &[bool]| {
-            self.graph.edges[state]
-                .iter()
-                .any(|(step, to)| step.is_certain() && self.visited[*to] && !is_trap[*to])
-        };
-        while let Some(place) = traps.iter().rposition(|state| escapes(*state, &is_trap)) {
-            is_trap[traps.remove(place)] = false;
-        }
-        traps
+        self.among(!goal).for_each(|state| is_trap[state] = !self.pruned[state]);
+        confine(self.graph, &mut is_trap, |step, to| step.is_certain() && self.visited[to]);
+        (0..is_trap.len()).filter(|state| is_trap[*state]).collect()
     }
 
     /// Returns the states in which a counterexample may stay forever.
@@ -240,6 +231,28 @@ impl<'a> Judge<'a> {
                 .extend((!members.is_empty()).then(|| members.iter().map(|place| states[*place]).collect()));
         }
         components
+    }
+}
+
+fn hindered(graph: &Graph, visited: &[bool]) -> Vec<bool> {
+    let changes =
+        |state: usize| graph.edges[state].iter().filter(|(step, _)| step.is_certain() && step.changes);
+    let mut waits =
+        Vec::from_iter((0..visited.len()).map(|state| changes(state).all(|(_, to)| !visited[*to])));
+    confine(graph, &mut waits, |step, to| step.is_certain() && visited[to]);
+    (0..visited.len()).map(|state| waits[state] && changes(state).next().is_some()).collect()
+}
+
+/// Removes from a set the states from which steps that count lead out of it.
+fn confine(graph: &Graph, set: &mut [bool], counts: impl Fn(&Step, usize) -> bool) {
+    let mut has_changed = true;
+    while std::mem::take(&mut has_changed) {
+        for state in (0..set.len()).rev() {
+            if set[state] && graph.edges[state].iter().any(|(step, to)| counts(step, *to) && !set[*to]) {
+                set[state] = false;
+                has_changed = true;
+            }
+        }
     }
 }
 

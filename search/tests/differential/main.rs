@@ -46,7 +46,7 @@ use search_tests::sample::systems;
 
 use self::case::Case;
 use self::claims::Claim;
-use self::enumerator::{Input, Semantics, Step};
+use self::enumerator::{Input, Step};
 use self::generator::Feature::{self, *};
 use self::generator::LINKS;
 use self::graph::Graph;
@@ -129,13 +129,34 @@ fn compare(seed: u64, tally: &mut Tally) -> Vec<Feature> {
     let case = Case::draw(seed, &[]);
     let dice = &mut Dice::new(seed);
     searches::compare(&case, &[Question::open(&case), Question::draw(&case, dice)], dice, tally);
-    let graph = |losses| Graph::of(&case.setup, Semantics::Liveness { losses }, usize::MAX).unwrap();
-    runs::compare(&case, &graph(None), None, dice, tally);
-    let lossy = case.setup.losses.map(|_| graph(case.setup.losses));
-    if let Some(lossy) = &lossy {
-        runs::compare(&case, lossy, case.setup.losses, dice, tally);
-    }
+    let lossy = compare_liveness(&case, dice, tally);
     Feature::all().filter(|feature| occurs(*feature, &case, lossy.as_ref())).collect()
+}
+
+/// Compares deadlock and liveness, without and with the system's losses. Returns the graph with losses.
+fn compare_liveness(case: &Case, dice: &mut Dice, tally: &mut Tally) -> Option<Graph> {
+    let mut compare = |losses| {
+        let graph = Graph::for_liveness(&case.setup, losses);
+        tally.count(if graph.is_some() { "graphs for liveness" } else { "too many debts" });
+        runs::compare(case, graph.as_ref()?, losses, dice, tally);
+        graph
+    };
+    compare(None);
+    case.setup.losses.and_then(|losses| compare(Some(losses)))
+}
+
+#[test]
+fn discharging_debts_changes_no_verdict() {
+    let mut tally = Tally::default();
+    let is_sample = systems(80, 160, |seed| {
+        let case = Case::draw(seed, &[AtMostOnce, Fifo, ReliableFifo, Clients, Symmetry, Attributes]);
+        compare_liveness(&case, &mut Dice::new(seed), &mut tally);
+    });
+    eprintln!("{:#?}", tally.0);
+
+    assert!(!is_sample || 4 * tally.of("too many debts") < tally.of("graphs for liveness"));
+    tally.require(is_sample, &["liveness: stuck", "liveness: livelock", "CanFinish: Trapped"]);
+    tally.require(is_sample, &["at most once: Passed", "liveness beside another search"]);
 }
 
 #[test]

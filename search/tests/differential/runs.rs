@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use framework::testing::Predicate;
+use framework::testing::{Links, Predicate};
 use search::{Conclusion, FinishAnswer, Liveness, Query, Report, Strategy, Verdict};
 use search_tests::dice::Dice;
 use search_tests::sample::Doing;
@@ -66,7 +66,24 @@ pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut
         others.iter().for_each(|other| other.add_property(&mut query));
         let report = query.run(&case.starts[0]).unwrap();
         assert_eq!(report.conclusion, Conclusion::Passed, "with {losses:?} losses: {report}");
+        if case.has(Feature::Duplicating) {
+            check_without_duplicates(case, query, tally);
+        }
     }
+}
+
+/// Checks that what holds on duplicating links is not refuted on links that deliver each message at most once, whose runs they include.
+fn check_without_duplicates(case: &Case, mut query: Query, tally: &mut Tally) {
+    let mut system = case.setup.system(false);
+    system.set_links(Links::AtMostOnce);
+    query.settings.max_states = Some(500);
+
+    let report = query.run(&system).unwrap();
+    assert!(
+        matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided),
+        "at most once: {report}"
+    );
+    tally.count(format!("at most once: {:?}", report.conclusion));
 }
 
 /// Checks that the engine's graph has the enumerator's states, given the question whether any state is reachable.
@@ -92,7 +109,7 @@ fn compare_states(comparison: Comparison<'_>) {
     assert_eq!(expected.difference(&seen).next(), None, "with {losses:?} losses, a state is missing");
     let FinishAnswer::Always { goal_states } = report.can_finish[0].1.answer else { panic!("{report}") };
     if case.is_countable() {
-        assert_eq!(goal_states, judge.among(u128::MAX).count() as u64, "with {losses:?} losses");
+        assert_eq!(goal_states, judge.graph.count(judge.among(u128::MAX)), "with {losses:?} losses");
     }
 }
 
@@ -207,6 +224,17 @@ impl Comparison<'_> {
                 query.settings.symmetry = true;
                 assert_eq!(run(&query).conclusion, expected, "with symmetry");
             }
+            4 => {
+                // Whatever searches for violations, liveness has the same search.
+                let mut other = query.clone();
+                match dice.below(3) {
+                    0 => other.strategy = Strategy::Auto,
+                    1 => other.reduce = true,
+                    _ => other.settings.symmetry = true,
+                }
+                assert_eq!(run(&other).conclusion, expected, "{other:?}");
+                tally.count("liveness beside another search");
+            }
             3 if is_deadlock => {
                 query.strategy = dice.pick(&[Strategy::Random, Strategy::Guided]);
                 query.settings.max_states = Some(100);
@@ -270,10 +298,10 @@ impl Comparison<'_> {
             (_, Property::CanFinish) => {
                 let (trap, traps) = (trap.unwrap(), judge.traps(goal));
                 if trap.exhausted && case.is_countable() {
-                    assert_eq!(trap.traps, traps.len() as u64);
+                    assert_eq!(trap.traps, judge.graph.count(traps.iter().copied()));
                     // This graph also has the later copies of a FIFO link, which a deadlock leaves out.
-                    let deadlocks = traps.iter().filter(|state| judge.graph.is_at_rest(**state)).count();
-                    assert!(trap.at_rest == deadlocks as u64 || case.has(Feature::Fifo));
+                    let deadlocks = traps.iter().copied().filter(|state| judge.graph.is_at_rest(*state));
+                    assert!(trap.at_rest == judge.graph.count(deadlocks) || case.has(Feature::Fifo));
                 }
                 return assert!(traps.iter().any(is_end), "it is not a trap");
             }

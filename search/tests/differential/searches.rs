@@ -18,6 +18,7 @@ use super::case::Case;
 use super::claims::{Observable, Sight};
 use super::enumerator::{Event, Input};
 use super::generator::Feature::{self, *};
+use super::graph::Graph;
 use super::nodes::Flag;
 use super::safety::{Answer, Finding, Question, leads};
 use super::{Tally, name};
@@ -95,6 +96,10 @@ fn finding(verdict: &Verdict) -> Option<Finding> {
         Verdict::GoalFound { goal } => Finding::Goal(number(goal)),
         other => panic!("unexpected verdict: {other}"),
     })
+}
+
+fn is_of_liveness(results: &Results) -> bool {
+    results.coverage.commutation.contains("liveness")
 }
 
 /// A question about a system, with the enumerator's answer.
@@ -210,6 +215,10 @@ impl<'a> Comparison<'a> {
         let _doing = Doing(&|| format!("{search:?} of {:?}", self.question));
         let query = self.query(search, dice);
         let alone = query.run(&&self.starts[..]).unwrap();
+        if self.case.has(Duplicating) && alone.earlier.iter().chain([&alone.results]).any(is_of_liveness) {
+            return self.check_with_debts(&query, &alone, tally);
+        }
+
         self.check(search, &query, &alone, tally);
         let Stats { digests, represented, .. } = &alone.results.stats;
         if matches!(search, Search::Plain | Search::WithoutCommutation) {
@@ -277,6 +286,30 @@ impl<'a> Comparison<'a> {
                 .push(setup.history().invariant("noted", move |it, view| record(*it, view).into())),
             false => settings.invariants.push(Predicate::holds("noted", move |view| record(0, view))),
         }
+    }
+
+    /// Checks a report whose search for violations has left deadlock open, because a duplicate need not arrive.
+    fn check_with_debts(&self, query: &Query, report: &Report, tally: &mut Tally) {
+        let Self { case, question, answer, .. } = self;
+        let is_complete = query.strategy == Strategy::Bfs && query.settings.max_states.is_none();
+        assert!(!is_complete || query.keep_going || answer.findings.is_empty(), "{report}");
+
+        let (late, others): (Vec<&Results>, Vec<_>) =
+            report.earlier.iter().chain([&report.results]).partition(|results| is_of_liveness(results));
+        others.iter().for_each(|results| self.check_trace(query, results, tally));
+
+        let Some(trace) = &late[0].trace else { return tally.count("debts beyond the limit") };
+        assert!(matches!(late[0].verdict, Verdict::Stuck { .. }), "{report}");
+        let (states, _) = case.follow(trace);
+        let last = states.last().unwrap().view();
+        assert!(!question.ends.iter().flatten().any(|end| end.holds(case.setup.program, &last)), "{report}");
+
+        let Some(graph) = Graph::for_liveness(&case.setup, None) else {
+            return tally.count("too many debts");
+        };
+        let is_it = |state: usize| graph.worlds[state].sight() == last.sight() && graph.is_at_rest(state);
+        assert!((0..graph.worlds.len()).any(is_it), "it is no deadlock: {report}");
+        tally.count("deadlock without duplicates");
     }
 
     fn check(&self, search: Search, query: &Query, report: &Report, tally: &mut Tally) {

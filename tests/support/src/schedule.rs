@@ -13,7 +13,11 @@ use crate::context::locked;
 /// Returns the number of tests that the machine can run at a time, if each may use `memory_mib` and all together `cores`.
 pub(crate) fn jobs_of_machine(memory_mib: u64, cores: Option<usize>) -> usize {
     let available = thread::available_parallelism().map_or(1, NonZero::get);
-    jobs(cores.map_or(available, |cores| cores.min(available)), supervisor::default_limit() >> 20, memory_mib)
+    jobs(
+        cores.map_or(available, |cores| cores.min(available)),
+        supervisor::limit_of_machine() >> 20,
+        memory_mib,
+    )
 }
 
 fn jobs(cores: usize, available_mib: u64, memory_mib: u64) -> usize {

@@ -58,6 +58,9 @@ impl Model {
         if let Some(wrong) = file.wrong_step() {
             return Some(Culprit::Rule(wrong));
         }
+        if self.is_liveness_failure() {
+            return None;
+        }
         if file.verdict.round > 0 || matches!(file.verdict.kind.as_str(), "livelock" | "stuck" | "goal-lost")
         {
             return Some(Culprit::Stalled(self.stalls()));
@@ -80,6 +83,18 @@ impl Model {
             Some(sender) => Culprit::Reply(sender),
             None => Culprit::Last(self.number(last)),
         })
+    }
+
+    /// Whether a search has found a deadlock, a trap or a fair cycle. Such a trace shows all there is to know, unlike that of a healing
+    /// run or of a graded test, which knows its lab.
+    pub(crate) fn is_liveness_failure(&self) -> bool {
+        let file = self.file();
+        let is_exact = match file.verdict.kind.as_str() {
+            "stuck" | "goal-lost" => !file.is_of_run(),
+            "livelock" => file.search.strategy == "bfs",
+            _ => false,
+        };
+        is_exact && file.test().is_none()
     }
 
     /// The event that the end of a stall points to.

@@ -5,7 +5,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::remarks::{consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, stalled};
+use super::remarks::{
+    at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, stalled,
+};
 use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
 use crate::file::{Site, SiteKind};
@@ -155,6 +157,12 @@ impl Explanation {
             }
             Some(Culprit::Last(_)) if file.is_judged() => {
                 own.remarks.push(format!("{only}; its cause may be earlier"));
+            }
+            None if model.is_liveness_failure() => {
+                has_stalled = true;
+                // Only the last event of a trap is known to be a wrong one.
+                own.event = own.event.filter(|_| file.verdict.kind == "goal-lost");
+                own.remarks = at_the_end(model);
             }
             None if file.verdict.kind == "goal-not-found" => {
                 own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();

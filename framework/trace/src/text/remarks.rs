@@ -6,12 +6,15 @@ use crate::file::{Happening, WrongStep};
 use crate::model::crash::Loss;
 use crate::model::culprit::Stall;
 use crate::model::diff::Part;
+use crate::model::field::{Field, Found};
 use crate::model::sentence::interruption;
 use crate::model::{Model, label};
 
 /// The largest number of fields that are named for one crash, and the width of each of their values.
 const FIELDS_MAX: usize = 6;
 const VALUE_WIDTH: usize = 24;
+/// The largest number of nodes that are shown whole at the end of a liveness failure.
+const WHOLE_NODES_MAX: usize = 4;
 /// The largest number of breaches that are shown beside the cause.
 const BREACHES_MAX: usize = 2;
 
@@ -55,6 +58,29 @@ pub(super) fn executed(model: &Model, event: usize) -> Option<String> {
     let more = changes.len() - texts.len();
     texts.extend((more > 0).then(|| format!("and {more} more")));
     (!texts.is_empty()).then(|| format!("event {event} changes the replicated store: {}", texts.join(", ")))
+}
+
+/// The blamed fields at the end of a liveness failure. Without any it is the whole nodes, since the table has only fields that change, and
+/// the one that matters may never do so.
+pub(super) fn at_the_end(model: &Model) -> Vec<String> {
+    let file = model.file();
+    let blamed = file.verdict.blame.iter().filter_map(|it| Some((file.node(&it.node)?, it.field.as_str())));
+    let mut fields = Vec::from_iter(blamed.take(FIELDS_MAX));
+    if fields.is_empty() && file.pictures().is_none() && model.nodes() <= WHOLE_NODES_MAX {
+        fields.extend((0..model.nodes()).filter(|node| !model.is_client(*node)).map(|node| (node, "")));
+    }
+
+    let sentence = |(node, path): (usize, &str)| {
+        let field = Field { node, path: path.to_owned() };
+        let Found::Value(value) = model.found(&field, model.len()) else { return None };
+        let value = label::abridged(model.pool(), value, 2 * MESSAGE_MAX);
+        let dot = if path.is_empty() { "" } else { "." };
+        model
+            .state(node, model.len())
+            .up
+            .then(|| format!("at the end, {}{dot}{path} is {value}", model.address(node)))
+    };
+    fields.into_iter().filter_map(sentence).collect()
 }
 
 /// Says that a trace ends before its run, and when the run has settled.

@@ -1,5 +1,6 @@
 //! Asks the questions that a graph has left open again, on other bounded links.
 
+use super::graph::Extent;
 use super::trap::FinishAnswer;
 use super::{Answer, Answers, Liveness, Questions, check_graph};
 use crate::config::{Capacity, Config, Overflow};
@@ -19,7 +20,7 @@ pub(super) fn look_deeper(
     let needed = starts.iter().map(State::longest_link).fold(suggested, usize::max);
     let capacity = Capacity { messages: needed.try_into().ok()?, overflow: Overflow::Waits };
     let bounded = Config { capacity: Some(capacity), ..config.clone() };
-    let (results, mut answers) = check_graph(starts, &bounded, questions);
+    let (results, mut answers) = check_graph(starts, &bounded, questions, Extent::Whole);
     if results.verdict.is_without_finding() {
         prove(starts, &bounded, Questions { announce_drops: None, ..questions }, &mut answers);
     }
@@ -37,7 +38,7 @@ pub(super) fn look_deeper(
     if results.verdict.is_failure() {
         return Some((results, answers));
     }
-    is_open.then(|| check_graph(starts, config, Questions { stops_early: false, ..questions }))
+    is_open.then(|| check_graph(starts, config, Questions { stops_early: false, ..questions }, Extent::Whole))
 }
 
 /// Asks again where waiting steps have left a question open, on links that drop a copy of a message to make room.
@@ -66,7 +67,7 @@ pub(super) fn prove(starts: &[State], config: &Config, questions: Questions<'_>,
 
     let capacity = config.capacity.map(|capacity| Capacity { overflow: Overflow::Merges, ..capacity });
     let questions = Questions { stuck, properties: &properties, ..questions };
-    let (_, again) = check_graph(starts, &Config { capacity, ..config.clone() }, questions);
+    let (_, again) = check_graph(starts, &Config { capacity, ..config.clone() }, questions, Extent::Whole);
     if !again.combinations.is_subset(&answers.combinations) {
         return;
     }

@@ -19,7 +19,7 @@ impl Graph<'_> {
         }
 
         let mut finishes = holds.to_vec();
-        self.traps(&mut finishes);
+        self.extend_backwards(&self.certain_components(), &mut finishes);
         let escapes = |to: u32| fair[to as usize] != fair[begin as usize] && finishes[to as usize];
 
         let sources = std::iter::once(begin).chain(round.iter().map(|turn| turn.to));

@@ -1,9 +1,10 @@
 //! Turns paths of the graph into traces and reasons.
 
+use ahash::AHashSet;
 use framework::testing::{Envelope, Outcome, View, guard};
 
-use super::graph::{Graph, Status, events};
-use super::steps::Move;
+use super::graph::{Edge, Graph, Status, events};
+use super::steps::{Move, Place};
 use crate::model::state::State;
 use crate::results::Trace;
 
@@ -18,12 +19,9 @@ impl Graph<'_> {
         (start, moves): &(usize, Vec<Move>),
     ) -> (Trace, Vec<String>) {
         let start = &starts[*start];
-        let text = |Envelope { from, to, message }: &Envelope| {
-            format!("{} from {from} to {to}", printed(&|| format!("{message:?}")))
-        };
         let before = usize::from(start.crashes_in_init());
         let describe = |(place, part): (usize, &Move)| match (part, before + events(&moves[..place]).len()) {
-            (Move::Event(_), _) => None,
+            (Move::Event(_) | Move::Discharge(_), _) => None,
             (Move::Lose(envelope), 0) => Some(format!("{} is lost at the start", text(envelope))),
             (Move::Lose(envelope), event) => Some(format!("{} is lost after event {event}", text(envelope))),
             (Move::Unsend(envelope), event) => {
@@ -38,10 +36,79 @@ impl Graph<'_> {
 
     /// Returns a shortest trace to a state, with its losses in words, and the whole state.
     pub(super) fn way_to(&mut self, starts: &[State], state: u32) -> (Trace, Vec<String>, State) {
-        let moves = self.moves_to(state);
-        let (trace, losses) = self.trace(starts, &moves);
+        let way = self.moves_to(state);
+        self.way_of(starts, state, &way)
+    }
+
+    /// Does the same for a deadlock or a trap, and shows why no message is left to help there.
+    pub(super) fn way_into(&mut self, starts: &[State], state: u32) -> (Trace, Vec<String>, State) {
+        let ends = self.certain_closure(state);
+        let mut way = self.moves_to(state);
+        self.reveal(&mut way.1, &ends);
+
+        let (trace, mut remarks, whole) = self.way_of(starts, state, &way);
+        let is_inside = |to: u32| ends.binary_search(&to).is_ok();
+        remarks.extend(self.missing_duplicate(&way.1, &ends, &is_inside));
+        (trace, remarks, whole)
+    }
+
+    fn way_of(&self, starts: &[State], state: u32, way: &(usize, Vec<Move>)) -> (Trace, Vec<String>, State) {
+        let (trace, losses) = self.trace(starts, way);
         let whole = self.space().to_state(self.ids(state), &trace.start, &trace.events);
         (trace, losses, whole)
+    }
+
+    /// Returns the states to which certain steps lead from a state, sorted.
+    pub(super) fn certain_closure(&self, state: u32) -> Vec<u32> {
+        let mut is_reached = vec![false; self.status.len()];
+        let mut open = vec![state];
+        while let Some(state) = open.pop() {
+            if !std::mem::replace(&mut is_reached[state as usize], true) {
+                open.extend(self.certain(state).map(|edge| edge.to));
+            }
+        }
+        self.states().filter(|state| is_reached[*state as usize]).collect()
+    }
+
+    /// Turns the last discharge of a message into an event if a duplicate of it has an effect in one of `ends`. Otherwise the trace would
+    /// seem to withhold that message.
+    pub(super) fn reveal(&self, moves: &mut [Move], ends: &[u32]) {
+        let mut unshown: AHashSet<Place> = self.duplicates(ends).map(|edge| self.place(edge)).collect();
+        for part in moves.iter_mut().rev() {
+            if let Move::Event(call) | Move::Discharge(call) = *part
+                && unshown.remove(&call.0)
+            {
+                *part = Move::Event(call);
+            }
+        }
+    }
+
+    /// Names a message that has arrived, and whose duplicate would lead from one of `ends` to other nodes, outside the failure.
+    pub(super) fn missing_duplicate(
+        &self,
+        moves: &[Move],
+        ends: &[u32],
+        is_inside: &dyn Fn(u32) -> bool,
+    ) -> Option<String> {
+        let systems: AHashSet<&[u32]> = ends.iter().map(|state| self.ids(*state)).collect();
+        let leaves = |edge: &&Edge| {
+            !is_inside(edge.to) && !self.is_outside(edge.to) && !systems.contains(self.ids(edge.to))
+        };
+        let is_lost = |envelope: &Envelope| {
+            moves.iter().any(|part| matches!(part, Move::Lose(lost) if **lost == *envelope))
+        };
+
+        let mut messages =
+            self.duplicates(ends).filter(leaves).filter_map(|edge| self.duplicable(self.place(edge)));
+        let message = messages.find(|envelope| !is_lost(envelope))?;
+        Some(format!(
+            "a duplicate of {} would have an effect, but the network need not deliver one",
+            text(&message)
+        ))
+    }
+
+    fn duplicates(&self, states: &[u32]) -> impl Iterator<Item = &Edge> {
+        states.iter().flat_map(|state| self.fair(*state)).filter(|edge| edge.is_duplicate())
     }
 
     /// Returns the reason why a state is not a goal, followed by remarks.
@@ -83,6 +150,10 @@ impl Graph<'_> {
         let way: Vec<String> = earlier.into_iter().chain(listed).chain(losses).collect();
         if way.is_empty() { "at the start".to_owned() } else { format!("after: {}", way.join("; ")) }
     }
+}
+
+fn text(Envelope { from, to, message }: &Envelope) -> String {
+    format!("{} from {from} to {to}", printed(&|| format!("{message:?}")))
 }
 
 /// Returns a text that has values of the user's types in it, whose `Debug` may panic.

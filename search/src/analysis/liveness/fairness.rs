@@ -3,14 +3,14 @@
 //! Such a run ends in a strongly connected component. One that tours a whole component gives a turn to everything that any run in it
 //! can, so it is enough to judge that tour.
 //!
-//! - A message, an action or a restart has its turn where it happens, changes nothing or is impossible. If it has none in the component,
-//!   it is possible in all its states, and no part of the component is fair either. An optional action needs no turn.
+//! - An [owed](super::debts) message, an action or a restart has its turn where it happens, changes nothing or is impossible. If it has none in the component,
+//!   it is possible in all its states, and no part of the component is fair either. A duplicate or an optional action needs no turn.
 //! - A timer has its turn where it fires, or where a *fresh* step cancels or resets it. If it has none, a fair run must avoid the
 //!   states in which it is pending. So those are removed, and the components of the rest are judged.
 //!
-//! Every step is fresh, except the delivery of a duplicate. A duplicating network does not tell a duplicate from a message that was sent
-//! again, so a delivery counts as fresh if a fresh step of the component sends its message. The greatest such set is the right one: two
-//! nodes that answer each other forever need no duplicate.
+//! Every step is fresh, except a delivery that only duplicates cause. Debts cannot tell, since the reply to a duplicate is owed too. So a
+//! delivery counts as fresh if a fresh step of the component sends its message. The greatest such set is the right one: two nodes that
+//! answer each other forever need no duplicate.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ use framework::testing::{Envelope, Event, PendingTimer};
 
 use super::components::Components;
 use super::graph::{Edge, Graph, NONE, Status};
-use super::steps::{Effects, Move, Place};
+use super::steps::{Effects, Move, Place, Step};
 
 /// The view that fairness takes of an event all of whose steps violate an assumption.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -75,7 +75,7 @@ impl Graph<'_> {
         fair
     }
 
-    /// Returns whether only crashes, losses, optional actions and excluded steps leave a component.
+    /// Returns whether only crashes, losses, duplicates, optional actions and excluded steps leave a component.
     fn is_cut_off(&self, members: &[u32], is_inside: &dyn Fn(u32) -> bool) -> bool {
         let mut edges = members.iter().flat_map(|state| self.certain(*state));
         edges.all(|edge| is_inside(edge.to) || self.is(edge.to, Status::Excluded))
@@ -144,23 +144,23 @@ impl Graph<'_> {
             let inside = fair.filter(|(_, edge)| is_inside(edge.to));
             steps.extend(inside.map(|(step, edge)| (self.place(edge), edge.to, step.moves.to_vec())));
         }
-        let (space, ids) = (self.space(), self.ids(state));
-        for place @ (node, _) in space.quiet_events(ids) {
-            steps.push((place, state, vec![Move::Event((place, space.local_of(node, ids[node])))]));
+        let words = self.words(state).to_vec();
+        for Step { moves, fair, .. } in self.stepper.loops(&words).iter() {
+            steps.extend(fair.map(|place| (place, state, moves.to_vec())));
         }
+
         let turn = |(place, to, moves): (Place, u32, Vec<Move>)| {
-            let Some(Move::Event(last)) = moves.last() else {
-                unreachable!("a fair step consists of events")
-            };
-            Turn { place, to, effects: self.stepper.effects(*last), moves }
+            let last = moves.iter().rev().find_map(Move::call).expect("a fair step has an event");
+            Turn { place, to, effects: self.stepper.effects(last), moves }
         };
         steps.into_iter().map(turn).collect()
     }
 
-    /// Returns the messages, actions and restarts that wait for their turn in a state.
+    /// Returns the owed messages, actions and restarts that wait for their turn in a state.
     pub(super) fn demanded(&self, state: u32, excluded: Excluded) -> Vec<Place> {
-        let steps = self.fair(state).iter().map(|edge| self.place(edge));
-        let mut places: Vec<Place> = steps.chain(self.space().postponed(self.ids(state))).collect();
+        let mut places = self.space().postponed(self.ids(state));
+        places.retain(|place| !self.stepper.is_duplicate(self.words(state), *place));
+        places.splice(..0, self.certain(state).map(|edge| self.place(edge)));
         places.retain(|place| self.timer(*place).is_none() && !self.space().is_optional(*place));
         if excluded == Excluded::Impossible {
             places.retain(|place| !self.is_held_up(state, place.0) || self.is_allowed(state, *place));

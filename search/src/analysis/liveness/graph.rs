@@ -3,12 +3,13 @@
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
+use ahash::AHashSet;
 use framework::testing::{Action, Locals, Predicate};
 use hashbrown::HashTable;
 use supervisor::Progress;
 
-use super::components;
-use super::steps::{Halt, Move, Place, Step, Stepper, Steps};
+use super::steps::{Halt, Move, OWN_WORDS, Place, Step, Stepper, Steps, hash_words, ids_of};
+use super::{components, dive};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
@@ -24,6 +25,17 @@ const BATCH: u32 = 256;
 /// The label of a step with a crash or a loss, which never has to happen.
 const FAULT: u32 = u32::MAX;
 
+/// The bit of a label that marks the delivery of a duplicate, which never has to happen either.
+const DUPLICATE: u32 = 1 << 31;
+
+/// The states of a graph's [beginning](Extent::Beginning). Endless queues show before that.
+const BEGINNING_STATES: u64 = 2 * ENDLESS_STATES;
+
+/// A limit on states counts those of the system, each of which can occur with several sets of debts. So the graph may have this many
+/// times the limit, up to a size that takes seconds.
+const DEBTS_PER_STATE: u64 = 10;
+const STATES_WITH_DEBTS: u64 = 3_000_000;
+
 /// No state: the parent of a root.
 pub(super) const NONE: u32 = u32::MAX;
 
@@ -32,6 +44,24 @@ pub(super) const NONE: u32 = u32::MAX;
 pub(super) struct Edge {
     label: u32,
     pub(super) to: u32,
+}
+
+impl Edge {
+    /// Returns whether a [fair](Graph::fair) step delivers a message that is not owed.
+    pub(super) fn is_duplicate(&self) -> bool {
+        self.label & DUPLICATE != 0
+    }
+}
+
+/// The states that a graph expands.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// All within the limits.
+    Whole,
+    /// The first of those.
+    Beginning,
+    /// Those that some [dives](dive) visit.
+    Dives(dive::Series),
 }
 
 /// The status of a state's successors.
@@ -75,19 +105,30 @@ pub(super) struct Graph<'s> {
     /// The number of states at which it next asks whether its queues are endless, and then gives up.
     next_look: u64,
     pub(super) has_stopped_early: bool,
+    extent: Extent,
+    /// The hashes of the states that dives have visited, if only those are expanded.
+    sample: Option<AHashSet<u64>>,
+    /// Whether it ends at its extent, and not at a limit.
+    pub(super) is_partial: bool,
+    /// If states have debts, the hashes of the states of the system.
+    systems: AHashSet<u64>,
     /// `Exhausted`, or the limit that was reached.
     pub(super) verdict: Verdict,
 }
 
 impl<'s> Graph<'s> {
-    pub(super) fn new(stepper: Stepper<'s>, done: Option<usize>, stops_early: bool) -> Self {
+    pub(super) fn new(stepper: Stepper<'s>, done: Option<usize>, extent: Extent, stops_early: bool) -> Self {
         let space = &stepper.engine.space;
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         Self {
             has_optional_actions: actions.any(Action::is_optional),
             next_look: if stops_early { ENDLESS_STATES } else { u64::MAX },
             has_stopped_early: false,
-            width: space.width() + 1,
+            extent,
+            sample: None,
+            is_partial: false,
+            systems: AHashSet::new(),
+            width: space.width() + OWN_WORDS,
             labels: vec![vec![Vec::new(); space.len() + 1]; space.len()],
             stepper,
             words: Vec::new(),
@@ -118,7 +159,7 @@ impl<'s> Graph<'s> {
 
     /// Returns the words of a state as the engine has them.
     pub(super) fn ids(&self, state: u32) -> &[ComponentId] {
-        &self.words(state)[..self.width - 1]
+        ids_of(self.words(state))
     }
 
     pub(super) fn is(&self, state: u32, status: Status) -> bool {
@@ -135,13 +176,13 @@ impl<'s> Graph<'s> {
         self.edges_up_to(state, 0)
     }
 
-    /// Returns the steps of a state on which a system can rely: the fair ones without the optional actions.
+    /// Returns the steps of a state on which a system can rely: the fair ones without duplicates and optional actions.
     pub(super) fn certain(&self, state: u32) -> impl Iterator<Item = &Edge> {
         self.fair(state).iter().filter(|edge| self.is_certain(edge))
     }
 
     pub(super) fn is_certain(&self, edge: &Edge) -> bool {
-        !self.has_optional_actions || !self.space().is_optional(self.place(edge))
+        !(edge.is_duplicate() || self.has_optional_actions && self.space().is_optional(self.place(edge)))
     }
 
     fn edges_up_to(&self, state: u32, end: usize) -> &[Edge] {
@@ -152,11 +193,25 @@ impl<'s> Graph<'s> {
 
     /// Returns the event of a [fair](Self::fair) step.
     pub(super) fn place(&self, edge: &Edge) -> Place {
-        self.places[edge.label as usize]
+        self.places[(edge.label & !DUPLICATE) as usize]
     }
 
-    /// Visits all states within the limits. An error is the fault of a handler or of a predicate.
+    /// Returns the number of states of the system among some states. One that occurs with several sets of debts counts once.
+    pub(super) fn count(&self, states: impl Iterator<Item = u32>) -> u64 {
+        if self.stepper.has_debts() {
+            AHashSet::from_iter(states.map(|state| self.ids(state))).len() as u64
+        } else {
+            states.count() as u64
+        }
+    }
+
+    /// Visits all states of its extent. An error is the fault of a handler or of a predicate.
     pub(super) fn explore(&mut self, starts: &[State]) -> Result<(), Ending> {
+        let max_depth = self.stepper.engine.settings.max_depth;
+        let is_expanded = |depth: u32| max_depth.is_none_or(|max| depth < max);
+        self.stepper.engine.stats.depth = starts[0].depth();
+        self.stepper.debts.looks_ahead = is_expanded(starts[0].depth());
+
         let mut all_roots = Vec::new();
         for (number, start) in starts.iter().enumerate() {
             match self.stepper.roots(number, start) {
@@ -164,18 +219,28 @@ impl<'s> Graph<'s> {
                 Err(halt) => return self.halt(halt, (number, Vec::new())),
             }
         }
-        for (number, roots) in all_roots.iter().enumerate() {
-            for Step { to, moves, .. } in roots.iter() {
-                if self.add(to, NONE) as usize == self.roots.len() {
-                    self.roots.push((number, moves.to_vec()));
-                }
+        let roots = all_roots.iter().enumerate();
+        let roots =
+            Vec::from_iter(roots.flat_map(|(number, roots)| roots.iter().map(move |root| (number, root))));
+
+        if let Extent::Dives(series) = self.extent {
+            match dive::sample(&mut self.stepper, &roots, series) {
+                Ok(sample) => self.sample = Some(sample),
+                Err((halt, at)) => return self.halt(halt, at),
             }
         }
-        let max_depth = self.stepper.engine.settings.max_depth;
-        self.stepper.engine.stats.depth = starts[0].depth();
+
+        for (number, Step { to, moves, .. }) in roots {
+            if self.add(to, NONE) as usize == self.roots.len() {
+                self.roots.push((number, moves.to_vec()));
+            }
+        }
+
         let mut level = self.states();
         while !level.is_empty() {
-            if max_depth.is_some_and(|max| self.stepper.engine.stats.depth >= max) {
+            let depth = self.stepper.engine.stats.depth;
+            self.stepper.debts.looks_ahead = is_expanded(depth + 1);
+            if !is_expanded(depth) {
                 self.classify(level.clone(), Status::Open)?;
                 if level.any(|state| self.is(state, Status::Open)) {
                     self.verdict = Verdict::BudgetSpent(Budget::Depth);
@@ -190,6 +255,11 @@ impl<'s> Graph<'s> {
             }
             self.stepper.engine.stats.depth += u32::from(!level.is_empty());
         }
+
+        if self.sample.is_some() {
+            self.is_partial = true;
+            self.verdict = Verdict::BudgetSpent(Budget::States);
+        }
         Ok(())
     }
 
@@ -197,7 +267,9 @@ impl<'s> Graph<'s> {
     fn expand_level(&mut self, mut level: Range<u32>) -> Result<(), Ending> {
         let mut steps = Steps::default();
         while !level.is_empty() {
-            if let Some(verdict) = self.budget_spent().or_else(|| self.look_at_queues()) {
+            if let Some(verdict) =
+                self.budget_spent().or_else(|| self.look_at_queues()).or_else(|| self.end_beginning())
+            {
                 self.verdict = verdict;
                 break;
             }
@@ -218,10 +290,16 @@ impl<'s> Graph<'s> {
         Ok(())
     }
 
+    /// Returns the verdict if the graph is only a beginning, and has its states.
+    fn end_beginning(&mut self) -> Option<Verdict> {
+        self.is_partial = self.extent == Extent::Beginning && self.status.len() as u64 > BEGINNING_STATES;
+        self.is_partial.then_some(Verdict::BudgetSpent(Budget::States))
+    }
+
     /// Returns the verdict if queues grow without end, so that the rest of the budget could not complete the graph.
     fn look_at_queues(&mut self) -> Option<Verdict> {
         let states = self.status.len() as u64;
-        if states < self.next_look {
+        if states < self.next_look || self.sample.is_some() {
             return None;
         }
         self.next_look = states * 2;
@@ -242,7 +320,9 @@ impl<'s> Graph<'s> {
         let findings = self.findings(&engine.properties, states.clone());
         let assumptions = engine.settings.assumptions.len();
         for (state, finding) in states.zip(findings) {
-            let is_start = self.roots.get(state as usize).is_some_and(|(_, moves)| moves.is_empty());
+            let is_discharge = |part: &Move| matches!(part, Move::Discharge(_));
+            let is_start =
+                self.roots.get(state as usize).is_some_and(|(_, moves)| moves.iter().all(is_discharge));
             let is_excluded = matches!(finding, Some(Finding::Pruned(prune)) if prune < assumptions);
             if !is_excluded && self.overfull_node(state).is_some() {
                 self.status[state as usize] = Status::Overfull;
@@ -255,7 +335,10 @@ impl<'s> Graph<'s> {
                 Some(Finding::Pruned(prune)) if Some(prune) == self.done => (prune, Status::Done),
                 Some(Finding::Pruned(prune)) if !is_start => (prune, Status::Pruned),
                 _ => {
-                    self.status[state as usize] = others;
+                    let is_chosen = |sample: &AHashSet<u64>| sample.contains(&hash_words(self.words(state)));
+                    let status =
+                        if self.sample.as_ref().is_none_or(is_chosen) { others } else { Status::Open };
+                    self.status[state as usize] = status;
                     continue;
                 }
             };
@@ -328,10 +411,13 @@ impl<'s> Graph<'s> {
             self.stepper.steps(&self.words[state as usize * self.width..][..self.width], steps)?;
             for Step { to, fair, .. } in steps.iter() {
                 let to = self.add(to, state);
-                match fair.map(|place| self.label(place)) {
-                    Some(label) => self.edges.push(Edge { label, to }),
-                    None => faults.push(Edge { label: FAULT, to }),
-                }
+                let Some(place) = fair else {
+                    faults.push(Edge { label: FAULT, to });
+                    continue;
+                };
+                let mark = if self.stepper.is_duplicate(self.words(state), place) { DUPLICATE } else { 0 };
+                let label = self.label(place) | mark;
+                self.edges.push(Edge { label, to });
             }
         }
         let fair_end = self.edges.len() as u32;
@@ -357,21 +443,25 @@ impl<'s> Graph<'s> {
     fn add(&mut self, new: &[ComponentId], parent: u32) -> u32 {
         let Self { words, index, width, .. } = self;
         let of = |state: &u32| &words[*state as usize * *width..][..*width];
-        let hash = |words: &[ComponentId]| ahash::RandomState::with_seeds(1, 2, 3, 4).hash_one(words);
         let next = self.status.len() as u32;
-        let state =
-            *index.entry(hash(new), |state| of(state) == new, |state| hash(of(state))).or_insert(next).get();
+        let state = *index
+            .entry(hash_words(new), |state| of(state) == new, |state| hash_words(of(state)))
+            .or_insert(next)
+            .get();
         if state == next {
             words.extend_from_slice(new);
             self.parents.push(parent);
             self.status.push(Status::Open);
+            if self.stepper.has_debts() {
+                self.systems.insert(self.stepper.engine.space.hash_of(ids_of(new)));
+            }
         }
         state
     }
 
     pub(super) fn bytes(&self) -> u64 {
         let graph = self.status.len() * 24 + size_of_val(&self.words[..]) + size_of_val(&self.edges[..]);
-        self.space().bytes() + (self.stepper.bytes + graph) as u64
+        self.space().bytes() + (self.stepper.bytes() + 16 * self.systems.len() + graph) as u64
     }
 
     /// Returns the bytes that the analyses will need.
@@ -398,13 +488,22 @@ impl<'s> Graph<'s> {
                 &[],
             );
         }
-        if engine.settings.max_states.is_some_and(|max| states > max) {
+        if engine.settings.max_states.is_some_and(|max| self.exceeds(max)) {
             Some(Verdict::BudgetSpent(Budget::States))
         } else if engine.memory.room(bytes) < self.reserve() || self.edges.len() >= 1 << 31 {
             Some(Verdict::BudgetSpent(Budget::Memory))
         } else {
             engine.budget_spent(&[], false)
         }
+    }
+
+    /// Returns whether the graph has more states than a limit allows. Dives keep to that limit themselves.
+    fn exceeds(&self, limit: u64) -> bool {
+        let states = self.status.len() as u64;
+        let has_room_for_debts = self.stepper.has_debts()
+            && self.systems.len() as u64 <= limit
+            && states <= limit.saturating_mul(DEBTS_PER_STATE).min(STATES_WITH_DEBTS);
+        states > limit && !has_room_for_debts && self.sample.is_none()
     }
 
     fn halt(&mut self, halt: Halt, (start, mut before): (usize, Vec<Move>)) -> Result<(), Ending> {
@@ -447,8 +546,12 @@ impl<'s> Graph<'s> {
     pub(super) fn moves_along(&mut self, path: &[u32]) -> (usize, Vec<Move>) {
         let (start, mut moves) = self.roots[path[0] as usize].clone();
         for pair in path.windows(2) {
+            // The debts of a state that is never expanded may come out differently now, so steps are matched by their order.
             let steps = self.steps_again(pair[0]);
-            let there = steps.iter().filter(|step| step.to == self.words(pair[1]));
+            let (fair, faults): (Vec<Step<'_>>, Vec<_>) = steps.iter().partition(|step| step.fair.is_some());
+            let there = fair.into_iter().chain(faults).zip(self.edges(pair[0]));
+            let there = there.filter(|(_, edge)| edge.to == pair[1]).map(|(step, _)| step);
+
             let step = there.min_by_key(|step| (step.fair.is_none(), step.moves.len()));
             moves.extend_from_slice(step.expect("a state has the same steps as before").moves);
         }
@@ -474,10 +577,7 @@ pub(super) fn path_by(parents: &[u32], state: u32) -> Vec<u32> {
 
 /// Returns the events among some moves. Without the losses they are a trace, in which the lost messages never arrive.
 pub(super) fn events(moves: &[Move]) -> Vec<Place> {
-    moves
-        .iter()
-        .filter_map(|part| if let Move::Event((place, _)) = part { Some(*place) } else { None })
-        .collect()
+    moves.iter().filter_map(Move::call).map(|(place, _)| place).collect()
 }
 
 fn found(Fault { miss, kind, problem }: Fault, (start, moves): (usize, Vec<Move>)) -> Ending {

@@ -3,10 +3,15 @@
 //! The main search stores no steps, skips those that commute, and never loses a message, since for safety a loss is only a message that
 //! has not arrived yet. Liveness needs all of these, so this explores the system again.
 
+mod blame;
 mod bounded;
 mod capacity;
 mod choices;
 mod components;
+mod confirm;
+mod deadlock;
+mod debts;
+mod dive;
 mod explain;
 mod fairness;
 mod graph;
@@ -20,15 +25,15 @@ use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{Predicate, View};
 
+use self::deadlock::Movement;
 use self::explain::printed;
-use self::fairness::Excluded;
-use self::graph::{Edge, Graph, NONE, Status, path_by};
+use self::fairness::{Excluded, Turn};
+use self::graph::{Edge, Extent, Graph, NONE, Status, events, path_by};
 use self::steps::Stepper;
 use self::trap::FinishAnswer;
 use crate::config::{Capacity, Config, Overflow};
-use crate::model::deadlock;
 use crate::model::state::State;
-use crate::results::{Results, Trace, Verdict};
+use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::pile::{Pile, Piled};
 use crate::strategy::engine::actions::ActionUse;
@@ -87,6 +92,8 @@ pub(crate) struct Questions<'a> {
     /// See [`Query::losses`](crate::Query::losses).
     pub(crate) losses: Option<u16>,
     pub(crate) max_handler_calls: u64,
+    /// The seed of [dives](dive).
+    pub(crate) seed: u64,
     /// Whether to give up on queues that grow without end, before the limit on states.
     pub(crate) stops_early: bool,
     /// If reliable links may be tried with drops, the function to call before that.
@@ -121,20 +128,29 @@ pub(crate) struct Answered {
     pub(crate) skips_a_node: bool,
 }
 
+impl From<Answer> for Answered {
+    fn from(answer: Answer) -> Self {
+        Self { answer, is_untriggered: false, holds_at_start: false, skips_a_node: false }
+    }
+}
+
 /// The answers of [`check`], as far as it got.
 #[derive(Default)]
 pub(crate) struct Answers {
     pub(crate) deadlock: Option<Answer>,
     /// In the order of the properties.
     pub(crate) properties: Vec<Answered>,
-    /// The losses on the way into a trap.
+    /// The remarks on the way into a trap.
     pub(crate) notes: Vec<String>,
     pub(crate) actions: Vec<ActionUse>,
     /// The number of states, in breadth-first order, that the limits did not keep from being expanded.
     pub(crate) expanded: u64,
     /// The message that had piled up when a limit was reached.
     pub(crate) pile: Option<Piled>,
+    pub(crate) is_cut_by_capacity: bool,
     has_stopped_early: bool,
+    /// See [`Graph::is_partial`].
+    is_partial: bool,
     /// On links with a capacity, the hash of each combination of node states.
     combinations: AHashSet<u64>,
     /// Whether the capacity keeps every run from continuing fairly.
@@ -147,7 +163,7 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     // A dropped message would be a loss beyond the budget, so counterexamples come from links on which steps wait.
     let waiting = config.capacity.map(|capacity| Capacity { overflow: Overflow::Waits, ..capacity });
     let (results, mut answers) =
-        check_graph(starts, &Config { capacity: waiting, ..config.clone() }, questions);
+        check_or_dive(starts, &Config { capacity: waiting, ..config.clone() }, questions);
     if !results.verdict.is_without_finding() {
         return (results, answers);
     }
@@ -159,8 +175,41 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     (results, answers)
 }
 
+/// Checks the whole graph. If that is large, dives look for a counterexample first.
+fn check_or_dive(starts: &[State], config: &Config, questions: Questions<'_>) -> (Results, Answers) {
+    // One run shows no trap, and is longer than a depth limit allows.
+    let is_of_runs = |property: &Liveness| !matches!(property, Liveness::CanFinish(_));
+    let may_dive = questions.stuck.is_some() || questions.properties.iter().any(is_of_runs);
+    if !may_dive || config.max_depth.is_some() {
+        return check_graph(starts, config, questions, Extent::Whole);
+    }
+
+    let (results, answers) = check_graph(starts, config, questions, Extent::Beginning);
+    if results.verdict != Verdict::BudgetSpent(Budget::States) {
+        return (results, answers);
+    }
+
+    for series in dive::series(questions.seed, config.max_states) {
+        let (results, answers) = check_graph(starts, config, questions, Extent::Dives(series));
+        if !results.verdict.is_without_finding() {
+            return (results, answers);
+        }
+    }
+
+    if answers.is_partial {
+        check_graph(starts, config, questions, Extent::Whole)
+    } else {
+        (results, answers)
+    }
+}
+
 /// Does the work of [`check`] on one graph.
-fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (Results, Answers) {
+fn check_graph(
+    starts: &[State],
+    config: &Config,
+    questions: Questions<'_>,
+    extent: Extent,
+) -> (Results, Answers) {
     let (invariants, step_invariants, goals) = Default::default();
     let mut monitors: Vec<Monitor> = Vec::new();
     for monitor in questions.properties.iter().flat_map(Liveness::histories) {
@@ -204,7 +253,8 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
         Err(results) => return (*results, Answers::default()),
     };
     engine.max_handler_calls = questions.max_handler_calls;
-    let graph = Graph::new(Stepper::new(engine, &starts[0], questions.losses), done, questions.stops_early);
+    let graph =
+        Graph::new(Stepper::new(engine, &starts[0], questions.losses), done, extent, questions.stops_early);
     let mut checker =
         Checker { graph, starts, restarting, counterexample: None, answers: Answers::default() };
     let ending = checker.run(questions);
@@ -212,9 +262,11 @@ fn check_graph(starts: &[State], config: &Config, questions: Questions<'_>) -> (
     answers.actions = ActionUse::of_tables(&starts[0], graph.space());
     answers.expanded = graph.states().take_while(|state| !graph.is(*state, Status::Open)).count() as u64;
     answers.has_stopped_early = graph.has_stopped_early;
+    answers.is_partial = graph.is_partial;
     if config.capacity.is_some() {
         answers.combinations = graph.combinations();
-        answers.are_all_halted = graph.status.contains(&Status::Overfull) && !graph.has_complete_run();
+        answers.is_cut_by_capacity = graph.status.contains(&Status::Overfull);
+        answers.are_all_halted = answers.is_cut_by_capacity && !graph.has_complete_run();
     }
     if matches!(graph.verdict, Verdict::BudgetSpent(_)) {
         answers.pile = Pile::of_outboxes(graph.space()).describe(graph.space());
@@ -279,7 +331,9 @@ impl Checker<'_> {
             if self.counterexample.is_some() {
                 break;
             }
-            let answered = self.answer(property)?;
+            // The whole graph follows, and counts the traps.
+            let is_postponed = self.graph.is_partial && matches!(property, Liveness::CanFinish(_));
+            let answered = if is_postponed { Answer::Limited.into() } else { self.answer(property)? };
             self.answers.properties.push(answered);
         }
         Ok(())
@@ -306,10 +360,9 @@ impl Checker<'_> {
             self.answers.notes.extend(losses.into_iter().map(note));
             let is_certain = matches!(answer, FinishAnswer::Always { .. });
             let skips_a_node = lasting.is_some_and(|mut finishes| {
-                let is_unknown =
-                    |state: u32, finishes: &[bool]| self.graph.is_hidden(state) && !finishes[state as usize];
-                !self.graph.traps(&mut finishes).is_empty()
-                    || is_certain && self.graph.states().any(|state| is_unknown(state, &finishes))
+                let has_traps = !self.graph.traps(&mut finishes).is_empty();
+                let is_unknown = |state: u32| self.graph.is_hidden(state) && !finishes[state as usize];
+                has_traps || is_certain && self.graph.states().any(is_unknown)
             });
             let blocked = self.graph.blocked(&Vec::from_iter(finishes.iter().map(|it| !it)), None);
             match blocked.or_else(|| self.graph.halted()).filter(|_| is_certain) {
@@ -351,55 +404,6 @@ impl Checker<'_> {
         Ok((lasting != holds).then_some(lasting))
     }
 
-    /// Returns whether only a crash, a loss or an optional action can change a state, or a history variable in it.
-    fn rests(&self, state: u32) -> bool {
-        let graph = &self.graph;
-        let has_histories = !graph.stepper.engine.settings.monitors.is_empty();
-        let stays = || graph.certain(state).all(|edge| edge.to == state);
-        (!has_histories || stays()) && graph.space().is_idle(graph.ids(state))
-    }
-
-    fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
-        let mut held_up = None;
-        let mut blocked = self.graph.halted();
-        for state in self.graph.states() {
-            let graph = &self.graph;
-            let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
-            // A step that changes only a history variable or the zone does not count as progress.
-            let stays = |edge: &Edge| graph.space().have_same_system(graph.ids(state), graph.ids(edge.to));
-            let is_idle = graph.is(state, Status::Expanded) && graph.space().is_idle(graph.ids(state));
-            let is_held_up = graph.certain(state).all(|edge| graph.is_outside(edge.to) || stays(edge))
-                && graph.certain(state).any(|edge| graph.is_outside(edge.to));
-            let is_assumed = graph.certain(state).any(is_excluded) && graph.overflow(state).is_none();
-            if !is_idle && !is_held_up {
-                continue;
-            }
-            blocked = blocked.or(graph.overflow(state));
-
-            let may_end = deadlock::may_end(ends, &View::new(&graph.space().state_ref(graph.ids(state))));
-            if may_end.map_err(|(predicate, panic)| self.graph.panicked(state, predicate, panic))? {
-                let at_rest = self.graph.space().state_ref(self.graph.ids(state));
-                self.graph.stepper.engine.settings.partial_ends.note(ends, &View::new(&at_rest));
-                continue;
-            }
-            if is_idle {
-                let (trace, losses, _) = self.graph.way_to(self.starts, state);
-                let outcome = self.graph.outcome(state, &|view| deadlock::unmet_ends(ends, view), losses);
-                self.counterexample = Some((Verdict::Stuck { outcome }, trace));
-                return Ok(Answer::Violated);
-            }
-            if is_assumed {
-                held_up.get_or_insert(state);
-            }
-        }
-        Ok(match held_up {
-            Some(state) => Answer::Prevented(self.graph.prevention(self.starts, state)),
-            None if let Some(state) = blocked => Answer::Full(self.graph.blockage(self.starts, state)),
-            None if self.graph.verdict == Verdict::Exhausted => Answer::Holds,
-            None => Answer::Limited,
-        })
-    }
-
     /// Returns the runs that could violate a property whose goal `holds` in some states: those from one of `triggers` in which it never
     /// does, or for "eventually always" all runs.
     fn suspects(&self, property: &Liveness, triggers: &[u32], holds: &[bool]) -> Suspects {
@@ -433,9 +437,14 @@ impl Checker<'_> {
         let fair = self.graph.fair_components(within, Excluded::Possible);
         if let Some(first) = first_in(&fair) {
             // A deadlock is easier to understand than a cycle.
-            let at_rest =
-                candidates.iter().copied().find(|state| fair[*state as usize] != NONE && self.rests(*state));
-            self.counterexample = Some(self.lasso(property, suspects, at_rest.unwrap_or(first), &fair));
+            let rests = self.graph.at_rest(Movement::OfHistories);
+            let at_rest = candidates
+                .iter()
+                .copied()
+                .find(|state| fair[*state as usize] != NONE && rests[*state as usize]);
+            let round = if at_rest.is_some() { Vec::new() } else { self.graph.round(first, &fair) };
+            self.counterexample =
+                Some(self.lasso(property, suspects, at_rest.unwrap_or(first), &round, &fair));
             return Answer::Violated;
         }
         let graph = &mut self.graph;
@@ -477,27 +486,39 @@ impl Checker<'_> {
         property: &Liveness,
         suspects: &Suspects,
         begin: u32,
+        round: &[Turn],
         fair: &[u32],
     ) -> (Verdict, Trace) {
-        let round = if self.rests(begin) { Vec::new() } else { self.graph.round(begin, fair) };
         let graph = &mut self.graph;
+        let ends = match round {
+            [] => graph.certain_closure(begin),
+            _ => round.iter().map(|turn| turn.to).collect(),
+        };
+        let mut repeated = Vec::from_iter(round.iter().flat_map(|turn| turn.moves.iter().cloned()));
+        graph.reveal(&mut repeated, &ends);
+
         let waiting = path_by(&suspects.parents, begin);
         let mut way = graph.moves_along(&[&graph.path_to(waiting[0]), &waiting[1..]].concat());
-        way.1.extend(round.iter().flat_map(|turn| turn.moves.iter().cloned()));
+        graph.reveal(&mut way.1, &ends);
+        way.1.extend_from_slice(&repeated);
+
         let (trace, mut remarks) = graph.trace(self.starts, &way);
-        for (node, pending) in graph.postponed_timers(&round) {
+        let is_inside = |state: u32| fair[state as usize] == fair[begin as usize];
+        remarks.extend(graph.missing_duplicate(&way.1, &ends, &is_inside));
+        for (node, pending) in graph.postponed_timers(round) {
             let timer = printed(&|| format!("{:?}", pending.timer));
             remarks.push(format!(
                 "{}'s timer {timer} is reset in every round, and never fires",
                 graph.space().addresses[node]
             ));
         }
-        remarks.extend(graph.unfair_choice(begin, &round, fair, &suspects.holds));
+        remarks.extend(graph.unfair_choice(begin, round, fair, &suspects.holds));
         if round.is_empty() && !matches!(property, Liveness::Eventually(_)) {
             remarks.insert(0, format!("this violates `{}`", property.name()));
         }
         let outcome = graph.outcome(begin, &|view| property.goal().explained(view), remarks);
-        let verdict = match round.iter().map(|turn| turn.moves.len()).sum() {
+        let outcome = blame::with_fields(outcome, property.goal(), graph.space(), graph.ids(begin));
+        let verdict = match events(&repeated).len() {
             0 => Verdict::Stuck { outcome },
             round => Verdict::Livelock { goal: property.name(), outcome, round },
         };

@@ -1,5 +1,6 @@
 //! The steps of a state when messages can be lost. A handler is one step, together with all its choices.
 
+use std::hash::Hash;
 use std::rc::Rc;
 
 use ahash::AHashMap;
@@ -7,10 +8,12 @@ use framework::Address;
 use framework::model::{Input, Links, Sent, Transition, guard};
 use framework::testing::{Envelope, Event, Local, PendingTimer};
 
+use super::debts::{Debts, Idle, NO_DEBTS};
 use crate::model::state::State;
 use crate::storage::peers::Peers;
-use crate::storage::space::{ComponentId, EventId, Fault, LocalId, Miss};
+use crate::storage::space::{ComponentId, EventId, Fault, LocalId, Miss, Space};
 use crate::strategy::engine::Engine;
+use crate::strategy::properties::{Changed, Role};
 
 /// The greatest number of choices in one handler. It may choose forever.
 const CHOICES_MAX: usize = 64;
@@ -29,15 +32,43 @@ pub(super) enum Move {
     Lose(Rc<Envelope>),
     /// The crash came before this message was sent.
     Unsend(Rc<Envelope>),
+    /// A delivery that changes nothing, and [ends a debt](super::debts). A trace has it only if it matters.
+    Discharge(Call),
+}
+
+impl Move {
+    pub(super) fn call(&self) -> Option<Call> {
+        if let Self::Event(call) = self { Some(*call) } else { None }
+    }
+}
+
+/// The words that a state has after those of the engine: the number of lost messages, and its debts.
+pub(super) const OWN_WORDS: usize = 2;
+
+pub(super) fn lost_word(words: &[ComponentId]) -> usize {
+    words.len() - 2
+}
+
+pub(super) fn debts_word(words: &[ComponentId]) -> usize {
+    words.len() - 1
+}
+
+/// Returns the words of a state as the engine has them.
+pub(super) fn ids_of(words: &[ComponentId]) -> &[ComponentId] {
+    &words[..words.len() - OWN_WORDS]
+}
+
+pub(super) fn hash_words<T: Hash>(words: &[T]) -> u64 {
+    ahash::RandomState::with_seeds(1, 2, 3, 4).hash_one(words)
 }
 
 /// A state, and the moves that led there.
 #[derive(Clone, Copy)]
 pub(super) struct Step<'a> {
-    /// The words of the engine, then the number of lost messages.
+    /// The words of the engine, then the [own](OWN_WORDS) ones.
     pub(super) to: &'a [ComponentId],
     pub(super) moves: &'a [Move],
-    /// The event that fairness demands; `None` if the step has a crash or a loss.
+    /// The event that has its turn; `None` if the step has a crash or a loss.
     pub(super) fair: Option<Place>,
 }
 
@@ -51,23 +82,31 @@ pub(super) struct Steps {
 }
 
 impl Steps {
-    fn push(&mut self, Step { to, moves, fair }: Step<'_>) {
+    pub(super) fn push(&mut self, Step { to, moves, fair }: Step<'_>) {
         self.words.extend_from_slice(to);
         self.moves.extend_from_slice(moves);
         self.ends.push((fair, self.words.len(), self.moves.len()));
     }
 
-    fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         self.words.clear();
         self.moves.clear();
         self.ends.clear();
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.ends.len()
+    }
+
+    pub(super) fn get(&self, number: usize) -> Step<'_> {
+        let (_, first_word, first_move) =
+            number.checked_sub(1).map_or((None, 0, 0), |before| self.ends[before]);
+        let (fair, words, moves) = self.ends[number];
+        Step { to: &self.words[first_word..words], moves: &self.moves[first_move..moves], fair }
+    }
+
     pub(super) fn iter(&self) -> impl Iterator<Item = Step<'_>> {
-        self.ends.iter().scan((0, 0), |begin, &(fair, words, moves)| {
-            let (first_word, first_move) = std::mem::replace(begin, (words, moves));
-            Some(Step { to: &self.words[first_word..words], moves: &self.moves[first_move..moves], fair })
-        })
+        (0..self.len()).map(|number| self.get(number))
     }
 }
 
@@ -94,6 +133,11 @@ pub(super) struct Effects {
 }
 
 impl Effects {
+    pub(super) fn of_call(space: &Space, ((node, event), local): Call) -> Self {
+        let event = space.event(node, event);
+        Self::of(&space.nodes[node].locals[local as usize].local, event.node(), event.transition())
+    }
+
     /// Runs a handler again that the engine has checked.
     fn of(local: &Local, from: Address, transition: Transition<'_>) -> Self {
         let Ok(Ok(applied)) = guard::catch(|| local.clone().apply(from, transition)) else {
@@ -128,21 +172,38 @@ pub(super) struct Stepper<'s> {
     losses: AHashMap<(usize, ComponentId), Rc<[Loss]>>,
     effects: AHashMap<Call, Rc<Effects>>,
     /// The approximate size of both caches.
-    pub(super) bytes: usize,
+    bytes: usize,
+    pub(super) debts: Debts,
     /// The moves of the step that is being computed.
-    moves: Vec<Move>,
+    pub(super) moves: Vec<Move>,
+    /// Memory for the steps of a state, before their debts are computed.
+    pub(super) plain_steps: Steps,
 }
 
 impl<'s> Stepper<'s> {
     pub(super) fn new(engine: Engine<'s>, start: &'s State, budget: Option<u16>) -> Self {
-        let (losses, effects) = Default::default();
-        Self { engine, start, budget, losses, effects, bytes: 0, moves: Vec::new() }
+        Self {
+            engine,
+            start,
+            budget,
+            losses: AHashMap::new(),
+            effects: AHashMap::new(),
+            bytes: 0,
+            debts: Debts::new(),
+            moves: Vec::new(),
+            plain_steps: Steps::default(),
+        }
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes + self.debts.bytes()
     }
 
     /// Returns the states after all open choices of a start, and after crashes between the sends of an `init`.
     pub(super) fn roots(&mut self, number: usize, start: &State) -> Result<Steps, Halt> {
         let mut roots = Steps::default();
-        roots.push(Step { to: &[&self.engine.starts[number][..], &[0]].concat(), moves: &[], fair: None });
+        let words = [&self.engine.starts[number][..], &[0, NO_DEBTS]].concat();
+        roots.push(Step { to: &words, moves: &[], fair: None });
         let crashes = if start.is_starting() { start.history() } else { Vec::new() };
         for (node, &address) in start.addresses().iter().enumerate() {
             let crash = crashes.iter().find(|crash| crash.node() == address);
@@ -163,21 +224,19 @@ impl<'s> Stepper<'s> {
                 }
             }
         }
-        Ok(roots)
+        if self.has_debts() { self.with_first_debts(&roots) } else { Ok(roots) }
     }
 
     /// Replaces `steps` by those of a state in which no choice is open. They leave out most events that change nothing.
     pub(super) fn steps(&mut self, words: &[ComponentId], steps: &mut Steps) -> Result<(), Halt> {
-        steps.clear();
-        self.moves.clear();
-        let mut next = words.to_vec();
-        let mut events = self.events(words)?;
-        for &(place, successor) in &events {
-            let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
-            self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
+        if self.has_debts() {
+            return self.steps_with_debts(words, Idle::Discharged, steps);
         }
+
+        let mut events = self.changing_steps(words, steps)?;
+        let mut next = words.to_vec();
         let links = self.engine.space.links;
-        if links == Links::Fifo || links.consume() && self.interrupts() {
+        if links == Links::Fifo || self.interrupts() {
             for place @ (node, _) in self.engine.space.quiet_events(words) {
                 events.push((place, words[node]));
                 // A node that sends itself the message that it has received changes nothing, unless it crashes before that.
@@ -189,18 +248,75 @@ impl<'s> Stepper<'s> {
         if links == Links::Fifo {
             events.into_iter().try_for_each(|step| self.take_later_copies(words, step, steps))?;
         }
-        let lost = words.len() - 1;
-        if words[lost] < self.budget.unwrap_or(0).into() {
+
+        if self.has_loss_left(words) {
             for node in 0..self.engine.space.len() {
                 for Loss { envelope, word, .. } in self.losses_at(words, node).iter() {
                     next.copy_from_slice(words);
                     next[self.network_word(node)] = *word;
-                    next[lost] += 1;
+                    next[lost_word(words)] += 1;
                     steps.push(Step { to: &next, moves: &[Move::Lose(Rc::clone(envelope))], fair: None });
                 }
             }
         }
         Ok(())
+    }
+
+    /// Replaces `steps` by those of the events that may change the engine's words. Returns these events, with the component after each.
+    pub(super) fn changing_steps(
+        &mut self,
+        words: &[ComponentId],
+        steps: &mut Steps,
+    ) -> Result<Vec<(Place, ComponentId)>, Halt> {
+        steps.clear();
+        self.moves.clear();
+
+        let mut next = words.to_vec();
+        let events = self.events(words)?;
+        for &(place, successor) in &events {
+            let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
+            self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
+        }
+        Ok(events)
+    }
+
+    /// Adds the steps of the other events on duplicating links, and their crashes. They can still change the debts.
+    pub(super) fn add_quiet_steps(&mut self, words: &[ComponentId], steps: &mut Steps) -> Result<(), Halt> {
+        for place @ (node, event) in self.engine.space.quiet_events(words) {
+            let call @ (_, local) = self.call(words, place);
+            self.moves.clear();
+            self.moves.push(Move::Event(call));
+            steps.push(Step { to: words, moves: &self.moves, fair: Some(place) });
+
+            if self.may_interrupt(words, node) && !self.engine.space.is_no_op(node, local, event) {
+                let effects = self.effects(call);
+                self.interrupt(Some((words, event)), words, node, &effects, steps)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_loss_left(&self, words: &[ComponentId]) -> bool {
+        words[lost_word(words)] < self.budget.unwrap_or(0).into()
+    }
+
+    /// Returns whether a system can rely on a step of a state: it is no fault, no duplicate and no optional action.
+    pub(super) fn is_certain(&self, words: &[ComponentId], step: &Step<'_>) -> bool {
+        step.fair
+            .is_some_and(|place| !self.is_duplicate(words, place) && !self.engine.space.is_optional(place))
+    }
+
+    /// Returns whether a prune, an assumption or the capacity keeps a state from being expanded.
+    pub(super) fn is_cut(&self, words: &[ComponentId]) -> bool {
+        let Engine { space, properties, .. } = &self.engine;
+        let finding = properties.with_evaluator(|evaluator| {
+            evaluator.check(properties, space, ids_of(words), Changed::Everything, Role::Reached)
+        });
+        finding.is_some() || (0..space.len()).any(|node| space.is_overfull(words, node))
+    }
+
+    pub(super) fn call(&self, words: &[ComponentId], place @ (node, _): Place) -> Call {
+        (place, self.engine.space.local_of(node, words[node]))
     }
 
     /// Adds the steps in which an event delivers a later copy of its message, and the link drops the earlier ones.
@@ -270,12 +386,12 @@ impl<'s> Stepper<'s> {
     }
 
     /// Makes `next` the state after one event, and notes the move.
-    fn advance(
+    pub(super) fn advance(
         &mut self,
         (from, next): (&[ComponentId], &mut [ComponentId]),
         ((node, event), successor): (Place, ComponentId),
     ) -> Result<(), Halt> {
-        self.moves.push(Move::Event(((node, event), self.engine.space.local_of(node, from[node]))));
+        self.moves.push(Move::Event(self.call(from, (node, event))));
         loop {
             next.copy_from_slice(from);
             if self.engine.space.advance(next, node, event, successor) {
@@ -303,7 +419,7 @@ impl<'s> Stepper<'s> {
             let fair = fair.filter(|_| !self.engine.space.crashes(event));
             steps.push(Step { to: next, moves: &self.moves, fair });
             if self.may_interrupt(from, node) {
-                let effects = self.effects((place, self.engine.space.local_of(node, from[node])));
+                let effects = self.effects(self.call(from, place));
                 self.interrupt(Some((from, event)), next, node, &effects, steps)?;
             }
         }
@@ -406,15 +522,9 @@ impl<'s> Stepper<'s> {
     }
 
     /// Returns the effects of the event that ends a handler.
-    pub(super) fn effects(&mut self, call @ ((node, event), local): Call) -> Rc<Effects> {
-        let space = &self.engine.space;
+    pub(super) fn effects(&mut self, call: Call) -> Rc<Effects> {
         Rc::clone(self.effects.entry(call).or_insert_with(|| {
-            let event = space.event(node, event);
-            let effects = Effects::of(
-                &space.nodes[node].locals[local as usize].local,
-                event.node(),
-                event.transition(),
-            );
+            let effects = Effects::of_call(&self.engine.space, call);
             self.bytes += 160 + 120 * (effects.sent.len() + effects.cancelled.len());
             Rc::new(effects)
         }))

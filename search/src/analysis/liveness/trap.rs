@@ -4,6 +4,8 @@ use framework::order;
 use framework::testing::Predicate;
 
 use super::components::Components;
+use super::confirm::Confirmer;
+use super::deadlock::Movement;
 use super::graph::{Graph, Status};
 use super::healed;
 use crate::model::state::State;
@@ -55,7 +57,7 @@ pub struct Trap {
     pub trace: Trace,
     /// The number of such states that were found.
     pub traps: u64,
-    /// The number of them that are deadlocks: only a crash can change them. From the others the system moves, but not
+    /// The number of them that are deadlocks: only a crash or a duplicate can change them. From the others the system moves, but not
     /// towards the goal.
     pub at_rest: u64,
     /// The number of states that satisfy the goal.
@@ -92,25 +94,51 @@ impl FinishAnswer {
 
 impl Graph<'_> {
     /// Returns the states that reach neither a goal state nor a hidden one, and extends `finishes` from the goal states to those that
-    /// reach one. Crashes, losses and optional actions never have to happen, so the way may not depend on them.
-    pub(super) fn traps(&self, finishes: &mut [bool]) -> Vec<u32> {
+    /// reach one. Crashes, losses, duplicates and optional actions never have to happen, so the way may not depend on them.
+    pub(super) fn traps(&mut self, finishes: &mut [bool]) -> Vec<u32> {
+        let holds = finishes.to_vec();
+        let components = self.certain_components();
+        self.extend_backwards(&components, finishes);
+
         let is_unknown = |state: u32| self.is_hidden(state) || self.is(state, Status::Overfull);
-        let mut may_finish: Vec<bool> = self.states().map(is_unknown).collect();
-        let all = vec![true; finishes.len()];
-        for members in Components::new(&all, |state| self.fair(state), |edge| self.is_certain(edge)).iter() {
-            for reaches in [&mut *finishes, &mut may_finish] {
-                let is_near = |state: &u32| {
-                    reaches[*state as usize] || self.certain(*state).any(|edge| reaches[edge.to as usize])
-                };
-                if members.iter().any(is_near) {
-                    members.iter().for_each(|state| reaches[*state as usize] = true);
-                }
+        let mut may_finish =
+            Vec::from_iter(self.states().map(|state| finishes[state as usize] || is_unknown(state)));
+        let mut confirmer = None;
+        for members in components.iter() {
+            let mut escapes = self.reaches(members, &may_finish);
+            if !escapes && self.stepper.has_debts() && self.is(members[0], Status::Expanded) {
+                escapes =
+                    !confirmer.get_or_insert_with(|| Confirmer::new(self)).is_trap(self, members[0], &holds);
             }
+            members.iter().for_each(|state| may_finish[*state as usize] = escapes);
         }
-        let is_trap = |state: &u32| {
-            self.is(*state, Status::Expanded) && !finishes[*state as usize] && !may_finish[*state as usize]
-        };
-        self.states().filter(is_trap).collect()
+
+        self.states()
+            .filter(|state| self.is(*state, Status::Expanded) && !may_finish[*state as usize])
+            .collect()
+    }
+
+    pub(super) fn certain_components(&self) -> Components {
+        Components::new(
+            &vec![true; self.status.len()],
+            |state| self.fair(state),
+            |edge| self.is_certain(edge),
+        )
+    }
+
+    /// Adds to a set of states all from which certain steps lead into it.
+    pub(super) fn extend_backwards(&self, components: &Components, set: &mut [bool]) {
+        for members in components.iter() {
+            let reaches = self.reaches(members, set);
+            members.iter().for_each(|state| set[*state as usize] = reaches);
+        }
+    }
+
+    /// Returns whether one of some states is in a set, or has a certain step into it.
+    fn reaches(&self, states: &[u32], set: &[bool]) -> bool {
+        let is_near =
+            |state: &u32| set[*state as usize] || self.certain(*state).any(|edge| set[edge.to as usize]);
+        states.iter().any(is_near)
     }
 
     pub(super) fn is_hidden(&self, state: u32) -> bool {
@@ -118,24 +146,26 @@ impl Graph<'_> {
     }
 
     /// Decides whether a goal is reachable from every state, given the states in which it holds, and extends those as
-    /// [`traps`](Self::traps) does. Also returns the losses on the way into a trap, in words.
+    /// [`traps`](Self::traps) does. Also returns remarks on the way into a trap.
     pub(super) fn can_finish(
         &mut self,
         starts: &[State],
         goal: &Predicate,
         finishes: &mut [bool],
     ) -> (FinishAnswer, Vec<String>) {
-        let goal_states = finishes.iter().filter(|holds| **holds).count() as u64;
+        let goal_states = self.count(self.states().filter(|state| finishes[*state as usize]));
         let mut hidden: Vec<u32> = self.states().filter(|state| self.is_hidden(*state)).collect();
         let traps = self.traps(finishes);
         let exhausted = self.verdict == Verdict::Exhausted;
         if let Some(first) = self.least(starts, &traps) {
-            let at_rest = traps.iter().filter(|state| self.space().is_idle(self.ids(**state))).count() as u64;
-            let (trace, losses, state) = self.way_to(starts, first);
-            let trap = Trap { state, trace, traps: traps.len() as u64, at_rest, goal_states, exhausted };
-            return (FinishAnswer::Trap(Box::new(trap)), losses);
+            let rests = self.at_rest(Movement::OfSystem);
+            let at_rest = self.count(traps.iter().copied().filter(|state| rests[*state as usize]));
+            let (trace, remarks, state) = self.way_into(starts, first);
+            let trap =
+                Trap { state, trace, traps: self.count(traps.into_iter()), at_rest, goal_states, exhausted };
+            return (FinishAnswer::Trap(Box::new(trap)), remarks);
         }
-        let unknown = hidden.iter().filter(|state| !finishes[**state as usize]).count();
+        let unknown = self.count(hidden.iter().copied().filter(|state| !finishes[*state as usize]));
         let reason = match self.verdict {
             Verdict::Exhausted if unknown == 0 => {
                 return (FinishAnswer::Always { goal_states }, Vec::new());
@@ -148,7 +178,7 @@ impl Graph<'_> {
             }
             _ => format!(
                 "the search was not complete: the successors of {} of its states are unknown",
-                hidden.len()
+                self.count(hidden.iter().copied())
             ),
         };
         order::sort_by_key(&mut hidden, |state| {

@@ -162,7 +162,7 @@ impl Query {
             }
             // An undecided fallback leaves the first report in place, which has liveness already.
             if fallback.is_none() || self.is_enough(&report.results.verdict) {
-                query.check_deferred(start, &mut report)?;
+                query.check_liveness(start, &mut report)?;
             }
         }
 

@@ -6,6 +6,7 @@
 //! A turn is one search. A long search reports its work after each round, and pauses while the other attempts catch up with it. So it
 //! never starts over for their sake. Its [rivals](super::rivals) get their turns in those pauses too, and their work counts as its own.
 
+use std::cell::Cell;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::Instant;
 
@@ -174,7 +175,7 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
     ) -> (Result<Report, Unsearched<E>>, Flow<E>) {
         let adapt = self.adapter(attempt, turn, room);
         let Some(start) = self.own.filter(|_| turn.system == OWN) else {
-            return ((self.search_generated)(turn, &adapt), Continue(()));
+            return (self.search_generated(turn, &adapt), Continue(()));
         };
 
         let mut query = self.query.clone();
@@ -203,6 +204,18 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
             query.run(start)
         };
         (searched.map_err(|error| Unsearched::Error(error.into())), in_pauses)
+    }
+
+    /// Runs the turn of a generated system, whose liveness properties are left out.
+    fn search_generated(&mut self, turn: Turn, adapt: &dyn Fn(&mut Query)) -> Result<Report, Unsearched<E>> {
+        let has_liveness = Cell::new(false);
+        let report = (self.search_generated)(turn, &|query| {
+            has_liveness.set(!query.liveness.is_empty());
+            adapt(query);
+        })?;
+
+        self.progress.ledger.has_drawn_liveness |= has_liveness.get();
+        Ok(report)
     }
 
     fn catch_up(&mut self, room: Room) -> Flow<E> {
@@ -239,6 +252,10 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
             for verdict in &known {
                 query.ignore(verdict);
             }
+
+            // Liveness is checked after the turns, too.
+            query.clear_liveness();
+            query.losses = query.losses.filter(|_| query.settings.stuck.is_some());
         }
     }
 }

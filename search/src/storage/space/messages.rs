@@ -43,8 +43,7 @@ impl Messages {
     ) -> u32 {
         let unknown = to == self.nodes;
         let pair = &mut self.pairs[from * (self.nodes + 1) + to];
-        let mut hash = xxh3_64_with_seed(message.bytes(), to as u64);
-        hash ^= message.beyond_bytes().map_or(0, |text| xxh3_64_with_seed(text.as_bytes(), 2));
+        let mut hash = hash_of(to, message);
         if unknown {
             hash ^= xxh3_64_with_seed(address.to_string().as_bytes(), 1);
         }
@@ -65,6 +64,13 @@ impl Messages {
         let hashes = &pair.hashes;
         pair.by_content.insert_unique(hash, number, |number| hashes[*number as usize]);
         number
+    }
+
+    /// Returns the number of a message between two nodes, if it is known.
+    pub(super) fn find(&self, from: usize, to: usize, message: &Payload) -> Option<u32> {
+        let pair = self.pair(from, to);
+        let is_it = |number: &u32| pair.envelopes[*number as usize].message == *message;
+        pair.by_content.find(hash_of(to, message), is_it).copied()
     }
 
     /// Returns a message by its number.
@@ -101,4 +107,9 @@ impl Messages {
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }
+}
+
+fn hash_of(to: usize, message: &Payload) -> u64 {
+    let beyond_bytes = message.beyond_bytes().map_or(0, |text| xxh3_64_with_seed(text.as_bytes(), 2));
+    xxh3_64_with_seed(message.bytes(), to as u64) ^ beyond_bytes
 }

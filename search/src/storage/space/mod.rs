@@ -12,6 +12,7 @@
 mod audit;
 mod capacity;
 mod components;
+pub(crate) mod crowding;
 mod fairness;
 mod messages;
 mod monitors;
@@ -51,6 +52,7 @@ pub(crate) use components::{
     ComponentId, Components, FaultyEvents, Layout, Source as MessageSource, Successor, count_ones, hash_in,
     row_start,
 };
+pub(crate) use fairness::Arrival;
 use messages::Messages;
 use monitors::{MonitorFault, MonitorTable};
 use outboxes::Outboxes;
@@ -225,6 +227,7 @@ pub(crate) struct Space {
     losses: Losses,
     /// The most messages that one known step sends on one link that consumes them.
     pub(crate) longest_burst: usize,
+    max_memory: Option<u64>,
     shares_budget: bool,
     /// `None` unless the system states a drift.
     zones: Option<Box<Zones>>,
@@ -324,6 +327,7 @@ impl Space {
             capacity: settings.capacity,
             losses: Losses::default(),
             longest_burst: 0,
+            max_memory: settings.max_memory,
             shares_budget: start.shares_budget(),
             zones: start.zone.as_ref().map(|_| Box::new(Zones::new())),
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),

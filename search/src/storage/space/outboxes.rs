@@ -69,6 +69,11 @@ impl Outboxes {
         &self.arrivals[self.first_arrival[id] as usize..self.first_arrival[id + 1] as usize]
     }
 
+    /// Returns each outbox that a known step has added messages to, with those messages. The order is arbitrary.
+    pub(super) fn appends(&self) -> impl Iterator<Item = (OutboxId, OutboxId)> {
+        self.appended.keys().map(|pair| ((pair >> 32) as OutboxId, *pair as OutboxId))
+    }
+
     /// Returns the place of a message among all arrivals, if it can arrive next.
     fn place_of(&self, id: OutboxId, message: Message) -> Option<usize> {
         let place = self.arrivals(id).iter().position(|arrival| (arrival.to, arrival.bit) == message)?;

@@ -6,6 +6,7 @@ use framework::order;
 use framework::testing::guard::{UNREPEATABLE, UNSUPPORTED};
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
+use tracefile::numbers::{bytes, counted};
 
 use super::components::{FaultyEvents, Source, Successor};
 use super::outboxes::NO_OUTBOX;
@@ -18,6 +19,13 @@ use crate::results::{HandlerFault, Verdict};
 
 /// The number of a node's first handler calls that are [repeated](REPEATS).
 const FIRST_CALLS: u64 = 8;
+
+/// A search makes about so many copies of what a step sends. Each message takes this many bytes besides its content.
+const COPIES_OF_SENDS: u64 = 16;
+const MESSAGE_BYTES: u64 = 200;
+
+/// Sends of this size fit any limit, since a low one only says when to spill states.
+const SMALL_SENDS: u64 = 8 << 20;
 
 /// A step that is not known yet: an event at a component of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -40,6 +48,8 @@ pub(crate) enum FaultKind {
     Panicked,
     /// It has more crash points than there are event numbers, or sets a timer that the search [cannot take](zone::refusal).
     Refused,
+    /// Its messages would overrun the memory limit.
+    Oversized,
 }
 
 impl FaultKind {
@@ -48,6 +58,7 @@ impl FaultKind {
         match self {
             Self::Hung => Verdict::HandlerHung(fault),
             Self::Died => Verdict::HandlerDied(fault),
+            Self::Oversized => Verdict::Refused { reason: fault.to_string() },
             // A refusal may also have spoiled a check, whose text then quotes it.
             _ if self == Self::Refused || fault.problem.contains(UNSUPPORTED) => {
                 Verdict::Refused { reason: fault.to_string() }
@@ -146,7 +157,7 @@ impl Space {
     }
 
     /// Returns whether an event is known to change nothing at a local, whatever was sent before.
-    pub(super) fn is_no_op(&self, i: usize, local: LocalId, event: EventId) -> bool {
+    pub(crate) fn is_no_op(&self, i: usize, local: LocalId, event: EventId) -> bool {
         // Only a restart changes a node that is down.
         let is_restart = self.layer_of(event).1 == EventId::new(self.own_group(), RESTART_BIT);
         if !self.nodes[i].locals[local as usize].local.up && !is_restart {
@@ -241,6 +252,11 @@ impl Space {
                 if self.layer_of(*event).0 == 0 {
                     self.nodes[i].note_run(*event, !matches!(effect, Effect::None));
                 }
+                if let Some(problem) = self.oversized(&effect) {
+                    self.problems.insert((i, local, *event), (FaultKind::Oversized, problem));
+                    worked_out.push((node, local, *event, Some(Transition::Fault)));
+                    continue;
+                }
                 let (refusal, ended) = match &effect {
                     Effect::Change { local: Some((after, _)), .. } => {
                         (zone::refusal(self.is_timed(), after), after.ended())
@@ -306,6 +322,22 @@ impl Space {
         Ok(worked_out)
     }
 
+    /// Describes the messages of a step if they would overrun the memory limit before the search could look at that.
+    fn oversized(&self, effect: &Effect) -> Option<String> {
+        let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
+        let limit = self.max_memory.unwrap_or_else(supervisor::default_limit);
+        let Effect::Change { sent, .. } = effect else { return None };
+
+        (size * COPIES_OF_SENDS > limit).then(|| {
+            let messages = counted(sent.len() as u64, "message");
+            format!(
+                "it sends {messages} of about {}, too much for the memory limit of {}",
+                bytes(size),
+                bytes(limit)
+            )
+        })
+    }
+
     /// Records that an event changes nothing at a local, and returns that effect.
     fn no_op(&mut self, i: usize, local: LocalId, event: EventId) -> Option<Transition> {
         let layout = &self.layouts[i];
@@ -350,7 +382,8 @@ impl Space {
             let count = &mut self.nodes[calls[0].0 as usize].calls;
             for (place, effect) in effects.iter().enumerate() {
                 *count += 1;
-                let is_due = *count <= FIRST_CALLS || count.is_power_of_two();
+                let is_due = (*count <= FIRST_CALLS || count.is_power_of_two())
+                    && size_of_sends(effect) <= SMALL_SENDS;
                 sampled.extend((is_due && !matches!(effect, Effect::Unsound(_))).then_some((group, place)));
             }
         }
@@ -481,4 +514,9 @@ impl Space {
             })
             .collect()
     }
+}
+
+fn size_of_sends(effect: &Effect) -> u64 {
+    let Effect::Change { sent, .. } = effect else { return 0 };
+    sent.iter().map(|(_, message)| MESSAGE_BYTES + message.bytes().len() as u64).sum()
 }

@@ -128,19 +128,38 @@ impl Space {
     /// Returns whether an expanded state is [idle](deadlock::is_idle), and no restart is left. The outcomes of its choices belong to
     /// later levels, so they are computed apart from the tables.
     pub(crate) fn is_idle(&self, ids: &[ComponentId]) -> bool {
-        let opens_choice = |node: usize, event, successor: Option<ComponentId>| {
-            let is_choosing =
-                |id| self.nodes[node].locals[self.local_of(node, id) as usize].local.is_choosing();
-            self.faults_of(event) == 0 && !is_choosing(ids[node]) && successor.is_some_and(is_choosing)
+        self.is_idle_among(ids, |_| true)
+    }
+
+    /// Returns the same if only some events count.
+    pub(crate) fn is_idle_among(
+        &self,
+        ids: &[ComponentId],
+        counts: impl Fn((usize, EventId)) -> bool,
+    ) -> bool {
+        let is_choosing = |node: usize, component: ComponentId| self.local(node, component).is_choosing();
+        let mut has_choice = false;
+        let mut ignored = Vec::new();
+        let may_be_idle = self.for_each_untimed_step(ids, |node, event, next| {
+            if self.crashes(event) || self.is_optional((node, event)) || self.stutters(ids, node, event, next)
+            {
+                return true;
+            }
+            if !counts((node, event)) {
+                ignored.push((node, event));
+                return true;
+            }
+
+            has_choice = self.faults_of(event) == 0
+                && !is_choosing(node, ids[node])
+                && next.is_some_and(|next| is_choosing(node, next));
+            has_choice
+        });
+
+        let Some(system) = self.choosing.as_ref().filter(|_| may_be_idle && has_choice) else {
+            return may_be_idle;
         };
-        !self.can_change(ids)
-            || self.choosing.as_ref().is_some_and(|system| {
-                self.for_each_untimed_step(ids, |node, event, next| {
-                    self.crashes(event)
-                        || self.is_optional((node, event))
-                        || self.stutters(ids, node, event, next)
-                        || opens_choice(node, event, next)
-                }) && deadlock::is_idle(&self.to_state(ids, system, &[]), &self.delivery)
-            })
+        let ignored = Vec::from_iter(ignored.into_iter().map(|(node, event)| self.event(node, event)));
+        deadlock::is_idle_without(&self.to_state(ids, system, &[]), &self.delivery, &ignored)
     }
 }

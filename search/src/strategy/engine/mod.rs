@@ -371,7 +371,8 @@ impl<'s> Engine<'s> {
                         .unwrap_or_else(|_| "a handler whose message cannot be printed".to_owned()),
                     problem,
                 );
-                (kind.verdict(fault), vec![at])
+                // A trace would repeat the step, and store its messages.
+                (kind.verdict(fault), Vec::from_iter((kind != FaultKind::Oversized).then_some(at)))
             }
             Found::PredicatePanic { predicate, panic, at } => {
                 (predicate_failed(self.settings, predicate, panic), vec![at])

@@ -27,6 +27,7 @@ use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
 use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::space::crowding::Crowding;
 use crate::storage::space::pile::{ENDLESS_STATES, Pile, Piled};
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
@@ -100,8 +101,8 @@ pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
     pub(crate) undecodable: SortedSet<String>,
     pub(crate) actions: Vec<ActionUse>,
-    /// Whether it may have missed a deadlock, because a link can drop a message unseen, a crash before an idle write can prevent a
-    /// send, an action is optional, or a step was excluded and not impossible.
+    /// Whether it may have missed a deadlock, because a duplicate need not arrive, a link can drop a message unseen, a crash before an idle
+    /// write can prevent a send, an action is optional, or a step was excluded and not impossible.
     pub(crate) may_miss_deadlock: bool,
     /// Whether it reached a limit without the reduction, and saw nothing that would turn that off.
     pub(crate) would_reduce: bool,
@@ -119,8 +120,7 @@ pub(crate) struct Remarks {
     pub(crate) covers_lazy: bool,
     /// The message that had piled up when it reached a limit.
     pub(crate) pile: Option<Piled>,
-    /// The most messages that one step sends on one link that consumes them.
-    pub(crate) longest_burst: usize,
+    pub(crate) crowding: Crowding,
     /// For each of the first [sought](Config::sought) goals, the least depth of a visited state that satisfies it.
     pub(crate) goal_depths: Vec<Option<u32>>,
     /// See [`Bfs::has_trusted_prunes`].

@@ -27,6 +27,7 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
     let excludes = pruned[..settings.assumptions.len()].iter().any(|states| *states > 0);
     let may_miss_deadlock = settings.stuck.is_some()
         && (excludes
+            || !space.links.consume() && space.messages.len() > 0
             || space.capacity.is_some()
             || space.has_unseen_drops()
             || space.has_idle_writes
@@ -38,7 +39,7 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
         actions,
         may_miss_deadlock,
         pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).describe(&space)).flatten(),
-        longest_burst: space.longest_burst,
+        crowding: space.crowding(results.verdict == Verdict::Exhausted),
         has_trusted_prunes: bfs.has_trusted_prunes,
         goal_depths,
         work,

@@ -96,13 +96,10 @@ fn each_suggested_call_decides_the_check() {
         check.max_depth(12)
     });
 
-    let quiet = Predicate::holds("quiet", |view| !view.any_message::<u8>(|_, _, number| *number > 99));
-    let strict = Check::new(Model::new().node(Address::server(1), Chatty).eventually_always(quiet)).strict();
-    follow(&strict.max_states(3_000), ".accept_bound()", Check::accept_bound);
-
-    // These refuse `auto`.
-    for check in [limited.clone().eventually_always(), limited.deadlock().reduce()] {
+    // `auto` is of no use to these.
+    for check in [limited.clone().eventually_always(), limited.clone().deadlock().reduce()] {
         follow(&check, ".max_states(30_000)", |check| check.max_states(30_000));
-        follow(&check, ".accept_bound()", Check::accept_bound);
     }
+    follow(&limited.clone().deadlock().reduce(), ".accept_bound()", Check::accept_bound);
+    assert!(!limited.eventually_always().run().to_string().contains("accept_bound"));
 }

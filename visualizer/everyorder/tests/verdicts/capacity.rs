@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use everyorder::search::Conclusion::{Failed, Passed, Trapped, Undecided};
+use everyorder::search::Conclusion::{Failed, GoalNotFound, Passed, Trapped, Undecided, Vacuous};
+use everyorder::search::Omission;
 use everyorder::{Action, Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
 use serde::{Deserialize, Serialize};
 
@@ -72,6 +73,52 @@ fn a_halt_that_only_the_capacity_causes_is_inconclusive() {
         let report = check.capacity(2).strict().run();
         assert!(![Passed, Failed].contains(&report.conclusion()), "{report}");
         assert!(report.to_string().contains("raise `capacity`"), "{report}");
+    }
+}
+
+#[test]
+fn a_capacity_is_listed_only_if_it_has_cut_something() {
+    let is_listed = |links, capacity| {
+        let report = Check::new(transfer(1)).links(links).capacity(capacity).strict().run();
+        assert!(report.is_ok(), "{report}");
+        report.left_out().contains(&Omission::Capacity(capacity))
+    };
+    for links in [Links::AtMostOnce, Links::Fifo, Links::ReliableFifo] {
+        assert_eq!([2, 3].map(|capacity| is_listed(links, capacity)), [true, false], "{links}");
+    }
+}
+
+#[test]
+fn a_missed_goal_is_a_failure_only_if_the_capacity_has_cut_nothing() {
+    let has = |count: u8| Predicate::for_each("has them", move |_, it: &Receiver| (it.0 == count).into());
+    for links in [Links::Fifo, Links::ReliableFifo] {
+        for option in [|check| check, Check::auto] {
+            let check = |count| option(Check::new(transfer(3).goal(has(count))).links(links));
+            assert!(
+                concludes(Undecided, check(3).capacity(2)).contains("not reached within a capacity of 2")
+            );
+            concludes(Passed, check(3).capacity(3));
+            concludes(GoalNotFound, check(4).capacity(3));
+        }
+    }
+}
+
+#[test]
+fn a_step_that_never_finds_room_is_named_and_fails_a_strict_check() {
+    // The messages of the first are too many for any link, and those of the second for what is in flight.
+    let burst = Check::new(transfer(3));
+    let batch = Check::new(work([1, 2, 3, 4]));
+    for check in
+        [burst.clone(), burst.clone().links(Links::Fifo), burst.auto(), batch.clone(), batch.symmetry()]
+    {
+        let text = concludes(Passed, check.clone().capacity(2));
+        assert!(
+            text.contains("finds no room in any state") && text.contains("raise `capacity` to 3"),
+            "{text}"
+        );
+
+        concludes(Vacuous, check.clone().capacity(2).strict());
+        concludes(Passed, check.capacity(3).strict());
     }
 }
 

@@ -1,13 +1,21 @@
-//! A model's liveness properties are checked even if the options rule them out for the main search.
+//! Liveness has a search of its own, whatever the options of the main search.
 
 use everyorder::search::{Conclusion, Omission, Status};
-use everyorder::{Action, Address, Check, Context, Model, Node, Predicate};
+use everyorder::testing::Healing;
+use everyorder::{Action, Address, Check, Context, Guidance, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
 
 use crate::portfolio::{below, chatty};
 
 const PROPERTY: &str = "eventually always equal";
-const OPTIONS: [fn(Check) -> Check; 4] = [Check::auto, Check::reduce, Check::symmetry, Check::keep_going];
+const OPTIONS: [fn(Check) -> Check; 6] = [
+    Check::auto,
+    Check::reduce,
+    Check::symmetry,
+    Check::keep_going,
+    |check| check.random(1).max_states(1_000).accept_bound(),
+    |check| check.guided(1).max_states(1_000).accept_bound(),
+];
 
 /// Adopts any owner that it hears of, so two claims that cross leave the copies different.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -44,15 +52,19 @@ pub(crate) fn equal() -> Predicate {
 
 #[test]
 fn no_option_hides_a_violation() {
-    let check = Check::new(copies(2).eventually_always(equal()));
-    check.clone().assert_violates(PROPERTY);
-    for option in OPTIONS {
-        option(check.clone()).assert_violates(PROPERTY);
-        assert_eq!(option(check.clone()).run().traces.len(), 1);
-    }
+    let of_model = Check::new(copies(2).eventually_always(equal()));
+    let of_option = Check::new(copies(2).goal(equal())).eventually_always().lose(1);
 
-    let folder = tempfile::tempdir().unwrap();
-    check.checkpoint(folder.path()).assert_violates(PROPERTY);
+    for check in [of_model, of_option] {
+        check.clone().assert_violates(PROPERTY);
+        for option in OPTIONS {
+            option(check.clone()).assert_violates(PROPERTY);
+            assert_eq!(option(check.clone()).run().traces.len(), 1);
+        }
+
+        let folder = tempfile::tempdir().unwrap();
+        check.checkpoint(folder.path()).assert_violates(PROPERTY);
+    }
 }
 
 #[test]
@@ -74,7 +86,8 @@ fn keep_going_reports_liveness_beside_an_invariant() {
 #[test]
 fn a_pass_says_first_that_liveness_reached_its_limit() {
     for option in [Check::auto, Check::reduce] {
-        let check = option(Check::new(chatty(30, 3).eventually_always(below(4))).max_states(20_000));
+        let model = chatty(30, 3).invariant(below(4)).eventually_always(below(4));
+        let check = option(Check::new(model).max_states(20_000));
         let report = check.clone().run();
 
         assert!(
@@ -82,9 +95,49 @@ fn a_pass_says_first_that_liveness_reached_its_limit() {
             "{report}"
         );
         assert!(report.left_out().contains(&Omission::Unchecked("eventually always below".to_owned())));
-        assert!(report.warnings()[0].contains("reached its limit"), "{report}");
+        assert!(report.warnings()[0].starts_with("LIVENESS IS NOT PROVED"), "{report}");
+        assert!(report.warnings()[1].contains("reached its limit"), "{report}");
         assert_eq!(check.strict().run().conclusion(), Conclusion::Vacuous);
     }
+}
+
+#[test]
+fn a_check_that_decides_none_of_its_properties_does_not_pass() {
+    let too_large = Check::new(chatty(30, 3).eventually_always(below(4))).max_states(20_000);
+    let pruned = Check::new(chatty(1, 3).eventually_always(below(4))).prune(below(2).not());
+    let healing = Healing::new("equal").until(|view, _| equal().check(view));
+    let unhealed = Check::new(copies(2).guidance(Guidance::default().with_healing(healing)));
+
+    for check in
+        [too_large.clone().auto(), too_large.reduce(), pruned.clone(), pruned.accept_bound(), unhealed]
+    {
+        let report = check.run();
+        assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+        assert!(report.to_string().lines().next().unwrap().contains("has decided no property"), "{report}");
+    }
+}
+
+#[test]
+fn an_option_for_liveness_is_never_left_open_in_a_pass() {
+    let model = chatty(30, 3).invariant(below(4)).goal(below(4));
+    for option in [Check::auto, Check::reduce, Check::symmetry] {
+        let report = option(Check::new(model.clone()).eventually_always().max_states(20_000)).run();
+        assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+    }
+}
+
+#[test]
+fn no_advice_leads_to_a_pass_that_leaves_liveness_open() {
+    let model = chatty(30, 3).invariant(below(4)).eventually_always(below(4));
+    let report = Check::new(model).max_states(20_000).run().to_string();
+
+    let advice =
+        Vec::from_iter(report.lines().filter(|line| line.starts_with("next:") || line.starts_with("or:")));
+    assert!(advice.iter().any(|line| line.contains(".auto()")), "{report}");
+    assert!(
+        advice.iter().all(|line| line.contains(".strict()") && !line.contains("accept_bound")),
+        "{report}"
+    );
 }
 
 #[test]

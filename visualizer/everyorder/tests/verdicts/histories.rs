@@ -66,11 +66,12 @@ fn arrivals() -> [Predicate; 3] {
 #[test]
 fn liveness_reads_a_history_variable() {
     let [first, second, both] = arrivals();
-    let holding = model().leads_to(voted(), both.clone()).leads_to(first.clone(), second.clone());
+    let holding = model().leads_to(voted(), both.clone());
     Check::new(holding.eventually_always(first.or(&second).and(&both))).strict().assert_ok();
 
     let verdict = |check: Check| check.run().results.verdict.word();
-    assert_eq!(verdict(Check::new(model().eventually_always(first.not()))), "livelock");
+    assert_eq!(verdict(Check::new(model().leads_to(first.clone(), second))), "stuck");
+    assert_eq!(verdict(Check::new(model().eventually_always(first.not()))), "stuck");
     assert_eq!(verdict(Check::new(model().leads_to(voted(), both)).lose(1)), "stuck");
 }
 
@@ -167,7 +168,7 @@ fn a_wrong_type_is_found_wherever_a_property_asks_for_it() {
 #[test]
 fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
     let check = Check::new(model().leads_to(voted(), voted().not().named("forgets")));
-    assert_eq!(check.clone().run().conclusion(), Conclusion::Failed);
     let walks = check.guided(0).max_states(100).accept_bound();
-    assert_suspicious(walks, &Omission::Unchecked("voted leads to forgets".to_owned()));
+    assert_eq!(walks.clone().run().conclusion(), Conclusion::Failed);
+    assert_suspicious(walks.prune(voted()), &Omission::Unchecked("voted leads to forgets".to_owned()));
 }

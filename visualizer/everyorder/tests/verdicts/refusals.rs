@@ -54,15 +54,11 @@ fn walks_refuse_reductions_in_either_order() {
 }
 
 #[test]
-fn symmetry_refuses_step_invariants_and_liveness() {
+fn symmetry_refuses_step_invariants() {
     let steps = Check::new(model().step_invariant(StepPredicate::new("any", |_| true.into())));
     assert_eq!(
         refusal(symmetric(steps)),
         "`symmetry` needs properties of states only; leave `step invariants` out"
-    );
-    assert_eq!(
-        refusal(symmetric(check().can_finish())),
-        "`can-finish` needs all states; leave `symmetry` out"
     );
 }
 
