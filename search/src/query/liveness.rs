@@ -44,6 +44,7 @@ impl Query {
         if query.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
         }
+        settings.max_states = settings.max_states.map(|states| states.max(self.plain_states.unwrap_or(0)));
 
         let mut run = Run { query: self, start, settings, report };
         run.check_liveness(false, query.is_unlimited())?;

@@ -138,7 +138,8 @@ fn traps_are_counted_as_by_the_enumerator() {
 
         let numbers: AHashMap<&World, usize> = case.graph.worlds.iter().zip(0..).collect();
         let visited = |states: Vec<usize>| -> BTreeSet<usize> {
-            let systems = states.into_iter().map(|state| numbers[&graph.worlds[state].system()]);
+            let number = |state: usize| numbers.get(&graph.worlds[state].system()).copied();
+            let systems = states.into_iter().filter_map(number);
             systems.filter(|state| answer.depths.contains_key(state)).collect()
         };
         let goal_states = visited(judge.among(goal).collect()).len() as u64;

@@ -331,14 +331,16 @@ impl Comparison<'_> {
         // A state in which only a blocked timer starves is both a deadlock and a livelock.
         let fits_word = |cycle: &Vec<usize>| {
             let steps = judge.steps_within(cycle, &|_| true);
-            let rests = judge.graph.is_at_rest(cycle[0]);
+            // Duplicates can lead from a deadlock to states that owe more, and back.
+            let rests = cycle.iter().any(|state| judge.graph.is_at_rest(*state));
+            let moves = cycle.iter().any(|state| !judge.graph.is_at_rest(*state));
             // A node whose lease is overdue stays paused if its timers are off. That stops a run, but is not a deadlock.
             let is_paused =
                 !judge.graph.untimely[cycle[0]].is_empty() && steps.iter().all(|step| !step.changes);
             if round == 0 {
                 rests || is_paused
             } else {
-                !rests || steps.iter().any(|step| starves(step, &steps))
+                moves || steps.iter().any(|step| starves(step, &steps))
             }
         };
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");

@@ -173,12 +173,8 @@ fn a_minimized_trace_keeps_the_assumption() {
 fn a_pass_lists_requirements_that_said_nothing() {
     let mut requirements = Requirements::default();
     requirements.leads_to.push((Predicate::never(), Predicate::never()));
-    let name = || "false leads to false".to_owned();
-    for (strategy, omission) in [
-        (Strategy::Bfs, Omission::Vacuous(name())),
-        (Strategy::Auto, Omission::Vacuous(name())),
-        (Strategy::Random, Omission::Unchecked(name())),
-    ] {
+    let omission = Omission::Vacuous("false leads to false".to_owned());
+    for strategy in [Strategy::Bfs, Strategy::Auto, Strategy::Random] {
         let mut query = Query::new(Settings::default().max_states(10_000));
         query.strategy = strategy;
         query.require(&requirements);

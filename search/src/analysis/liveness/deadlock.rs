@@ -59,7 +59,7 @@ impl Graph<'_> {
     }
 
     /// Returns the states `within` from which no path of edges that count leads to another state.
-    fn confined(&self, within: &[bool], counts: impl Fn(&Edge) -> bool) -> Vec<bool> {
+    pub(super) fn confined(&self, within: &[bool], counts: impl Fn(&Edge) -> bool) -> Vec<bool> {
         let mut confined = within.to_vec();
         for members in Components::new(within, |state| self.fair(state), &counts).iter() {
             let mut edges = members.iter().flat_map(|state| self.fair(*state));

@@ -229,10 +229,11 @@ impl Stepper<'_> {
         step.moves.clone_into(&mut self.moves);
 
         if idle == Idle::Discharged && !scratch.owed.is_empty() {
-            if step.to == from || self.look_ahead(step.to, &scratch.owed)? {
+            let is_known = step.to == from || self.look_ahead(step.to, &scratch.owed)?;
+            if is_known || !self.debts.looks_ahead {
                 self.discharge(step.to, scratch)?;
             } else {
-                // The state is never expanded, so its debts do not matter.
+                // The state is cut with any debts, so they do not matter.
                 scratch.owed.clear();
             }
         }
@@ -294,7 +295,7 @@ impl Stepper<'_> {
     }
 
     /// Runs the handlers of some sorted messages in a state, as far as their effects are unknown. Returns `false` if that is not allowed,
-    /// since the state will never be expanded.
+    /// since the state is cut or lies at the depth limit.
     fn look_ahead(&mut self, at: &[ComponentId], messages: &[Place]) -> Result<bool, Halt> {
         let unknown = messages.iter().filter(|message| self.arrival(at, **message) == Arrival::Unknown);
         let unknown = Vec::from_iter(unknown.copied());

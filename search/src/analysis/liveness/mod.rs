@@ -20,6 +20,8 @@ mod round;
 mod steps;
 pub(crate) mod trap;
 
+use std::time::Instant;
+
 use ahash::AHashSet;
 use framework::Address;
 use framework::linearizability::Monitor;
@@ -37,7 +39,7 @@ use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::pile::{Pile, Piled};
 use crate::strategy::engine::actions::ActionUse;
-use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::engine::{Ending, Engine, overtime};
 
 /// The reason why a system is refused if it cannot start.
 pub(crate) const NO_INIT: &str =
@@ -184,22 +186,29 @@ fn check_or_dive(starts: &[State], config: &Config, questions: Questions<'_>) ->
         return check_graph(starts, config, questions, Extent::Whole);
     }
 
-    let (results, answers) = check_graph(starts, config, questions, Extent::Beginning);
+    let begun = Instant::now();
+    let check = |extent| {
+        let max_time = config.max_time.map(|max| max.saturating_sub(overtime::charged(begun)));
+        check_graph(starts, &config.with(Settings { max_time, ..Settings::clone(config) }), questions, extent)
+    };
+
+    let (results, answers) = check(Extent::Beginning);
     if results.verdict != Verdict::BudgetSpent(Budget::States) {
         return (results, answers);
     }
 
     for series in dive::series(questions.seed, config.max_states) {
-        let (results, answers) = check_graph(starts, config, questions, Extent::Dives(series));
+        let (results, answers) = check(Extent::Dives(series));
         if !results.verdict.is_without_finding() {
             return (results, answers);
         }
     }
 
-    if answers.is_partial {
-        check_graph(starts, config, questions, Extent::Whole)
-    } else {
-        (results, answers)
+    let has_time = config.max_time.is_none_or(|max| overtime::charged(begun) < max);
+    match (answers.is_partial, has_time) {
+        (true, true) => check(Extent::Whole),
+        (true, false) => (Results { verdict: Verdict::BudgetSpent(Budget::Time), ..results }, answers),
+        (false, _) => (results, answers),
     }
 }
 

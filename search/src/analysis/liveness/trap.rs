@@ -6,7 +6,7 @@ use framework::testing::Predicate;
 use super::components::Components;
 use super::confirm::Confirmer;
 use super::deadlock::Movement;
-use super::graph::{Graph, Status};
+use super::graph::{Edge, Graph, Status};
 use super::healed;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
@@ -50,7 +50,8 @@ pub enum FinishAnswer {
 /// States from which the goal cannot be reached any more.
 #[derive(Clone, Debug)]
 pub struct Trap {
-    /// The one that the fewest steps after `init` lead to; of several, the first by depth and then by content.
+    /// The one that the fewest steps after `init` lead to; of several, the first by depth and then by content. One that a duplicate
+    /// could end is chosen only if all are like that.
     pub state: State,
     /// The way there. Its last event is the one that loses the goal. It has no events if the goal is out of reach from
     /// the start of the search.
@@ -118,6 +119,18 @@ impl Graph<'_> {
             .collect()
     }
 
+    /// Returns the traps that not even duplicates lead out of, or all if there are none. They are the easiest to understand.
+    fn gravest(&self, traps: &[u32]) -> Vec<u32> {
+        let mut is_trap = vec![false; self.status.len()];
+        traps.iter().for_each(|state| is_trap[*state as usize] = true);
+
+        let counts =
+            |edge: &Edge| (edge.is_duplicate() || self.is_certain(edge)) && !self.is_outside(edge.to);
+        let is_closed = self.confined(&is_trap, counts);
+        let closed = Vec::from_iter(traps.iter().copied().filter(|state| is_closed[*state as usize]));
+        if closed.is_empty() { traps.to_vec() } else { closed }
+    }
+
     pub(super) fn certain_components(&self) -> Components {
         Components::new(
             &vec![true; self.status.len()],
@@ -157,7 +170,7 @@ impl Graph<'_> {
         let mut hidden: Vec<u32> = self.states().filter(|state| self.is_hidden(*state)).collect();
         let traps = self.traps(finishes);
         let exhausted = self.verdict == Verdict::Exhausted;
-        if let Some(first) = self.least(starts, &traps) {
+        if let Some(first) = self.least(starts, &self.gravest(&traps)) {
             let rests = self.at_rest(Movement::OfSystem);
             let at_rest = self.count(traps.iter().copied().filter(|state| rests[*state as usize]));
             let (trace, remarks, state) = self.way_into(starts, first);

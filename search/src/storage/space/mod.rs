@@ -227,7 +227,6 @@ pub(crate) struct Space {
     losses: Losses,
     /// The most messages that one known step sends on one link that consumes them.
     pub(crate) longest_burst: usize,
-    max_memory: Option<u64>,
     shares_budget: bool,
     /// `None` unless the system states a drift.
     zones: Option<Box<Zones>>,
@@ -327,7 +326,6 @@ impl Space {
             capacity: settings.capacity,
             losses: Losses::default(),
             longest_burst: 0,
-            max_memory: settings.max_memory,
             shares_budget: start.shares_budget(),
             zones: start.zone.as_ref().map(|_| Box::new(Zones::new())),
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),

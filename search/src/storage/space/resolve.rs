@@ -20,11 +20,11 @@ use crate::results::{HandlerFault, Verdict};
 /// The number of a node's first handler calls that are [repeated](REPEATS).
 const FIRST_CALLS: u64 = 8;
 
-/// A search makes about so many copies of what a step sends. Each message takes this many bytes besides its content.
-const COPIES_OF_SENDS: u64 = 16;
+/// A search makes at least so many copies of what a step sends. Each message takes this many bytes besides its content.
+const COPIES_OF_SENDS: u64 = 8;
 const MESSAGE_BYTES: u64 = 200;
 
-/// Sends of this size fit any limit, since a low one only says when to spill states.
+/// The size up to which sends are not worth a look at the memory.
 const SMALL_SENDS: u64 = 8 << 20;
 
 /// A step that is not known yet: an event at a component of a node.
@@ -48,7 +48,7 @@ pub(crate) enum FaultKind {
     Panicked,
     /// It has more crash points than there are event numbers, or sets a timer that the search [cannot take](zone::refusal).
     Refused,
-    /// Its messages would overrun the memory limit.
+    /// Its messages would overrun the memory.
     Oversized,
 }
 
@@ -252,7 +252,7 @@ impl Space {
                 if self.layer_of(*event).0 == 0 {
                     self.nodes[i].note_run(*event, !matches!(effect, Effect::None));
                 }
-                if let Some(problem) = self.oversized(&effect) {
+                if let Some(problem) = oversized(&effect) {
                     self.problems.insert((i, local, *event), (FaultKind::Oversized, problem));
                     worked_out.push((node, local, *event, Some(Transition::Fault)));
                     continue;
@@ -320,22 +320,6 @@ impl Space {
             }
         }
         Ok(worked_out)
-    }
-
-    /// Describes the messages of a step if they would overrun the memory limit before the search could look at that.
-    fn oversized(&self, effect: &Effect) -> Option<String> {
-        let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
-        let limit = self.max_memory.unwrap_or_else(supervisor::default_limit);
-        let Effect::Change { sent, .. } = effect else { return None };
-
-        (size * COPIES_OF_SENDS > limit).then(|| {
-            let messages = counted(sent.len() as u64, "message");
-            format!(
-                "it sends {messages} of about {}, too much for the memory limit of {}",
-                bytes(size),
-                bytes(limit)
-            )
-        })
     }
 
     /// Records that an event changes nothing at a local, and returns that effect.
@@ -519,4 +503,20 @@ impl Space {
 fn size_of_sends(effect: &Effect) -> u64 {
     let Effect::Change { sent, .. } = effect else { return 0 };
     sent.iter().map(|(_, message)| MESSAGE_BYTES + message.bytes().len() as u64).sum()
+}
+
+/// Describes the messages of a step if they would overrun the memory of the process before the search could look at its limit.
+fn oversized(effect: &Effect) -> Option<String> {
+    let Effect::Change { sent, .. } = effect else { return None };
+    let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
+    let available = supervisor::default_limit();
+
+    (size * COPIES_OF_SENDS > available).then(|| {
+        let messages = counted(sent.len() as u64, "message");
+        format!(
+            "it sends {messages} of about {}, too much for a search that may use {}",
+            bytes(size),
+            bytes(available)
+        )
+    })
 }

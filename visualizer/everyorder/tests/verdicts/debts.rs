@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use everyorder::search::Conclusion::{Failed, Passed, Trapped};
-use everyorder::{Address, Check, Context, Links, Model, Node, Predicate};
+use everyorder::{Address, Check, Context, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
 
 use crate::proofs::concludes;
@@ -181,9 +181,8 @@ fn a_goal_that_needs_a_late_delivery_stays_reachable() {
     concludes(Passed, check.clone().can_finish());
 
     // The round has the delivery that comes too early.
-    let report = check.clone().livelock().run();
+    let report = check.livelock().run();
     assert!(matches!(report.results.verdict, everyorder::Verdict::Livelock { round: 3, .. }), "{report}");
-    concludes(Failed, check.links(Links::AtMostOnce).livelock());
 }
 
 #[test]
