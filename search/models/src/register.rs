@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use framework::testing::{Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, System};
+use framework::testing::{Action, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, System};
 use framework::{Address, Context, Node};
 use serde::{Deserialize, Serialize};
 
@@ -104,6 +104,16 @@ pub fn system(clients: u16, touchy: bool) -> System {
     with_server(Server { text: None, writers: BTreeSet::new(), touchy }, clients)
 }
 
+/// A [`Fickle`] server, and this many writers that retry until they are done.
+fn fickle(clients: u16) -> System {
+    let mut system = with_server(Fickle { text: None }, clients);
+    if clients > 0 {
+        let retry = Action::new(Retry).when(|writer: &Writer| !writer.done);
+        system.add_action(retry).expect("the system has writers");
+    }
+    system
+}
+
 fn with_server(node: impl Node, clients: u16) -> System {
     let server = Address::server(1);
     let mut system = System::new();
@@ -155,7 +165,7 @@ impl Lab for Register {
         let (system, invariants) = match options.own["mood"].as_str() {
             "calm" => (system(clients, false), vec![texts_are_kept()]),
             "touchy" => (system(clients, true), vec![texts_are_kept()]),
-            "fickle" => (with_server(Fickle { text: None }, clients), vec![]),
+            "fickle" => (fickle(clients), vec![]),
             mood => return Err(format!("`--mood {mood}` is not known; possible: calm, touchy, fickle")),
         };
         Ok(Scenario {

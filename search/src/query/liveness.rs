@@ -17,6 +17,7 @@ use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
 use crate::results::{Results, Verdict};
 use crate::storage::space::pile::Piled;
+use crate::strategy::engine::TABLES_MIN;
 
 impl Query {
     /// Checks liveness after the searches of `report`, at each pace of the clients that they have checked.
@@ -43,6 +44,9 @@ impl Query {
         let mut settings = self.settings.clone();
         if query.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
+        }
+        if self.disk.is_some() {
+            settings.max_memory = settings.max_memory.map(|bytes| bytes.max(TABLES_MIN));
         }
         settings.max_states = settings.max_states.map(|states| states.max(self.plain_states.unwrap_or(0)));
 

@@ -308,7 +308,7 @@ impl<'a> Comparison<'a> {
             return tally.count("too many debts");
         };
         let is_it = |state: usize| graph.worlds[state].sight() == last.sight() && graph.is_at_rest(state);
-        assert!((0..graph.worlds.len()).any(is_it), "it is no deadlock: {report}");
+        assert!((0..graph.worlds.len()).any(is_it), "it is not a deadlock: {report}");
         tally.count("deadlock without duplicates");
     }
 

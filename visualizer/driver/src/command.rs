@@ -385,7 +385,7 @@ mod tests {
         );
         // No two of these states differ only in their messages.
         assert!(!run("search --max-states 2").1.contains("`--reduce`"));
-        for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {
+        for line in ["search --strategy random", "doctor"] {
             let (code, _, err) = run(&format!("{line} --reduce"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--reduce`"), "{err}");
         }
@@ -406,7 +406,7 @@ mod tests {
             report["strategy"] == "guided" && report["guided"]["abstract_states"].as_u64() > Some(0),
             "{out}"
         );
-        for option in ["--symmetry", "--reduce", "--livelock", "--processes 2"] {
+        for option in ["--symmetry", "--reduce", "--processes 2"] {
             let (code, _, err) = run(&format!("search --strategy guided {option}"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--strategy guided`"), "{err}");
         }
@@ -588,9 +588,14 @@ mod tests {
         `all writers are done` is out of reach from 3 states; 1 deadlock among them
         It is out of reach from the start.
         ");
-        let (code, _, err) = run("search --can-finish --strategy random");
+        let (code, _, err) = run("search --can-finish --until-goal");
         assert_eq!(code, 64);
         assert!(err.contains("`--can-finish` needs all states"), "{err}");
+
+        for option in ["--reduce", "--symmetry", "--strategy auto", "--keep-going", "--checkpoint files"] {
+            let (code, out, _) = run(&format!("search --can-finish --livelock {option}"));
+            assert!(code == 0 && out.contains("stays reachable"), "{out}");
+        }
     }
 
     #[test]
@@ -598,14 +603,14 @@ mod tests {
         let here = folder();
         let (code, out, err) = run_in(here.path(), "search --livelock --mood fickle --clients 2");
         assert_eq!((code, err.as_str()), (18, ""), "{out}");
-        insta::assert_snapshot!(out.lines().next().unwrap(), @"livelock: all writers are done: not reached while the last 2 events repeat forever; `all writers are done` does not hold");
+        insta::assert_snapshot!(out.lines().next().unwrap(), @r#"livelock: all writers are done: not reached while the last 4 events repeat forever; `all writers are done` does not hold; a duplicate of Write { text: "from-2" } from client2 to server1 would have an effect, but the network need not deliver one"#);
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-livelock.json")).unwrap();
-        assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 2));
+        assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 4));
 
         let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3 -v");
         assert_eq!(code, 20);
-        assert!(out.contains("the liveness check is inconclusive after 10 states"), "{out}");
+        assert!(out.contains("the liveness check is inconclusive after 29 states"), "{out}");
         let (code, out, _) = run("search --livelock");
         assert_eq!(code, 0);
         assert!(out.contains(" and that every fair run reaches `all writers are done`, in "), "{out}");
@@ -685,21 +690,17 @@ mod tests {
         let lines = [
             "",
             "search --mood sad",
-            "search --livelock --strategy random",
             "search --livelock --until-goal",
             "search --link server1:client7=off",
             "search --partition client1,server1|server2",
-            "search --symmetry --can-finish",
-            "search --processes 2 --livelock",
             "search --hosts no/such/file",
             "doctor --processes 2",
             "search --processes 2 --checkpoint files",
             "search --resume",
             "search --checkpoint files --resume",
-            "search --checkpoint files --livelock",
             "search --checkpoint files --strategy random",
             "search --probes 3",
-            "search --keep-going --livelock",
+            "search --keep-going --until-goal",
         ];
         let errors = lines.map(|line| {
             let (code, out, err) = run(line);

@@ -84,7 +84,6 @@ impl Confirmer {
             }
         }
 
-        #[expect(clippy::iter_over_hash_type, reason = "the entries are independent")]
         for (system, antichain) in visited {
             self.traps.entry(system).or_default().extend(antichain);
         }

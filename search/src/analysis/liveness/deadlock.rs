@@ -72,7 +72,7 @@ impl Graph<'_> {
 }
 
 impl Checker<'_> {
-    /// Looks for a state at rest in which none of `ends` holds.
+    /// Looks for a deadlock: a state that cannot move, and in which none of `ends` holds.
     pub(super) fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
         let rests = self.graph.at_rest(Movement::OfSystem);
         let held_up = self.graph.held_up();

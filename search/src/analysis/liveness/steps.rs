@@ -300,7 +300,7 @@ impl<'s> Stepper<'s> {
         words[lost_word(words)] < self.budget.unwrap_or(0).into()
     }
 
-    /// Returns whether a system can rely on a step of a state: it is no fault, no duplicate and no optional action.
+    /// Returns whether a system can rely on a step of a state: it is not a fault, a duplicate or an optional action.
     pub(super) fn is_certain(&self, words: &[ComponentId], step: &Step<'_>) -> bool {
         step.fair
             .is_some_and(|place| !self.is_duplicate(words, place) && !self.engine.space.is_optional(place))

@@ -35,7 +35,7 @@ use framework::testing::guard;
 const COVERAGE: &str = "the coverage report";
 
 /// The memory that the tables of a search on disk may always use. With a lower limit it only uses its files more.
-const TABLES_MIN: u64 = 64 << 20;
+pub(crate) const TABLES_MIN: u64 = 64 << 20;
 
 /// A search with fewer states than this is too small for an invariant that saw nothing change to be suspicious.
 pub(crate) const VACUITY_STATES: u64 = 10;

@@ -99,7 +99,7 @@ fn every_strategy_and_liveness_check_has_the_same_verdict() {
 }
 
 #[test]
-#[should_panic = "`livelock` needs all states; leave `strategy guided` out"]
+#[should_panic = "`symmetry` needs a breadth-first search; leave `strategy guided` out"]
 fn a_check_refuses_what_the_command_refuses() {
-    Check::of(&Register, Options::default()).livelock().guided(0).assert_ok();
+    Check::of(&Register, Options::default()).symmetry().guided(0).assert_ok();
 }

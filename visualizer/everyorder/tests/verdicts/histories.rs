@@ -167,7 +167,7 @@ fn a_wrong_type_is_found_wherever_a_property_asks_for_it() {
 
 #[test]
 fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
-    let check = Check::new(model().leads_to(voted(), voted().not().named("forgets")));
+    let check = Check::new(model().goal(voted()).leads_to(voted(), voted().not().named("forgets")));
     let walks = check.guided(0).max_states(100).accept_bound();
     assert_eq!(walks.clone().run().conclusion(), Conclusion::Failed);
     assert_suspicious(walks.prune(voted()), &Omission::Unchecked("voted leads to forgets".to_owned()));

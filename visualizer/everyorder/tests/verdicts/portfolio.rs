@@ -299,18 +299,19 @@ fn an_accepted_default_limit_hides_no_violation() {
 #[test]
 fn an_accepted_default_limit_hides_no_goal() {
     // The limit ends the search at depth 6, and a check of deadlock turns the reduction off.
-    let report = Check::new(chatty(40, 7).goal(below(7).not())).deadlock().accept_bound().run();
+    let model = chatty(40, 7).goal(below(7).not()).ends_when(Predicate::always());
+    let report = Check::new(model).deadlock().accept_bound().run();
     assert!(report.to_string().starts_with("passed within its bound"), "{report}");
 }
 
 #[test]
 fn going_on_decides_no_liveness_property() {
-    let report = Check::new(chatty(40, 50).eventually_always(below(50))).run();
+    let report = Check::new(chatty(40, 50).eventually_always(below(51))).run();
     assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
     let property = report.obligations().iter().find(|it| it.name.contains("below")).unwrap();
     assert_ne!(property.status, Status::Exhausted);
 
-    let missed = chatty(40, 50).eventually_always(below(50)).goal(below(51).not());
+    let missed = chatty(40, 50).eventually_always(below(51)).goal(below(51).not());
     assert_eq!(Check::new(missed).run().conclusion(), Conclusion::GoalNotFound);
 }
 

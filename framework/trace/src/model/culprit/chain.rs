@@ -339,6 +339,7 @@ mod tests {
         let mut file = run(&[(None, &[REQUEST, POLL]), (Some(POLL), &[NEWS]), (None, &[REQUEST])]);
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
             ("bfs".to_owned(), "stuck".to_owned(), 0);
+        file.set_test(Some(crate::file::TestOrigin::default()));
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
         assert!(said.contains("in event 3, and which is lost or has no effect: Request"), "{said}");
     }
