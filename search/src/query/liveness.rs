@@ -113,11 +113,13 @@ impl Run<'_> {
 
         // If a property may stay open, giving up early could turn a failure into a pass.
         let may_pass_open = !query.strict && numbers.iter().any(|number| query.may_leave_open(*number));
+        let handlers = ledger.status(Key::new(Kind::Handlers, 0, is_lazy));
         let questions = Questions {
             stuck,
             properties: &properties,
             losses: query.losses,
             max_handler_calls: query.calls(),
+            is_too_large: matches!(handlers, Some(Status::UpToStates { .. })),
             seed: query.seed,
             stops_early: has_default_limit && !query.accept_bound && !may_pass_open,
             announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),

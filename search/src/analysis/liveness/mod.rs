@@ -94,6 +94,8 @@ pub(crate) struct Questions<'a> {
     /// See [`Query::losses`](crate::Query::losses).
     pub(crate) losses: Option<u16>,
     pub(crate) max_handler_calls: u64,
+    /// Whether the system is known to have more states than the limit.
+    pub(crate) is_too_large: bool,
     /// The seed of [dives](dive).
     pub(crate) seed: u64,
     /// Whether to give up on queues that grow without end, before the limit on states.
@@ -202,6 +204,13 @@ fn check_or_dive(starts: &[State], config: &Config, questions: Questions<'_>) ->
         if !results.verdict.is_without_finding() {
             return (results, answers);
         }
+    }
+
+    // The search for violations has looked for plain deadlocks up to the limit, and the graph could not be completed.
+    let only_adds_debts =
+        questions.properties.is_empty() && questions.losses.is_none() && !starts[0].links().consume();
+    if questions.is_too_large && only_adds_debts {
+        return (results, answers);
     }
 
     let has_time = config.max_time.is_none_or(|max| overtime::charged(begun) < max);

@@ -306,7 +306,8 @@ fn an_accepted_default_limit_hides_no_goal() {
 
 #[test]
 fn going_on_decides_no_liveness_property() {
-    let report = Check::new(chatty(40, 50).eventually_always(below(51))).run();
+    let report =
+        Check::new(chatty(40, 50).eventually_always(below(51))).links(everyorder::Links::AtMostOnce).run();
     assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
     let property = report.obligations().iter().find(|it| it.name.contains("below")).unwrap();
     assert_ne!(property.status, Status::Exhausted);
