@@ -119,7 +119,7 @@ impl Graph<'_> {
             .collect()
     }
 
-    /// Returns the traps that not even duplicates lead out of, or all if there are none. They are the easiest to understand.
+    /// Prefers the traps that no duplicate escapes, which are easier to understand. Without such a trap, returns all of them.
     fn gravest(&self, traps: &[u32]) -> Vec<u32> {
         let mut is_trap = vec![false; self.status.len()];
         traps.iter().for_each(|state| is_trap[*state as usize] = true);
