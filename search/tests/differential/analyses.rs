@@ -130,7 +130,7 @@ fn traps_are_counted_as_by_the_enumerator() {
         // Debts make a trap deeper than its state of the system.
         let has_debts = case.has(Duplicating);
         let is_whole = !answer.is_cut && case.prune.take().is_none() && !(has_debts && max_depth.is_some());
-        let Some(owing) = Graph::for_liveness(&case.setup, None) else {
+        let Some(owing) = Graph::for_liveness(&case, None) else {
             return tally.count("too many debts");
         };
         let graph = if has_debts { &owing } else { &case.graph };

@@ -104,6 +104,12 @@ impl World {
         Self { owed: Vec::new(), losses, ..self.clone() }
     }
 
+    /// Returns the world as the start of a search for liveness, which owes all its messages and has no history.
+    pub(super) fn owing_all(&self) -> Self {
+        let owed = if self.consumes { Vec::new() } else { self.network.clone() };
+        Self { owed, history: 0, ..self.clone() }
+    }
+
     pub(super) fn has_debts(&self) -> bool {
         !self.owed.is_empty()
     }

@@ -2,6 +2,7 @@
 
 use ahash::{AHashMap, AHashSet};
 
+use super::case::Case;
 use super::enumerator::{Enumerator, Input, Semantics, Step, World};
 use super::generator::Setup;
 
@@ -24,10 +25,16 @@ impl Graph {
         Self::from(Enumerator::new(setup, semantics).starts(), setup, semantics, limit)
     }
 
-    /// Returns the graph for liveness, unless its debts make it too large.
-    pub(super) fn for_liveness(setup: &Setup, losses: Option<u8>) -> Option<Self> {
-        let limit = if setup.links.consume() { usize::MAX } else { LIVENESS_STATES };
-        Self::of(setup, Semantics::Liveness { losses }, limit)
+    /// Returns the graph for liveness from the starts of a case, unless its debts make it too large.
+    pub(super) fn for_liveness(case: &Case, losses: Option<u8>) -> Option<Self> {
+        let semantics = Semantics::Liveness { losses };
+        let limit = if case.setup.links.consume() { usize::MAX } else { LIVENESS_STATES };
+        if case.starts[0].depth() == 0 {
+            return Self::of(&case.setup, semantics, limit);
+        }
+
+        let starts = case.graph.worlds[..case.graph.starts].iter().map(World::owing_all);
+        Self::from(starts.collect(), &case.setup, semantics, limit)
     }
 
     /// Returns the number of states of the system among some states.

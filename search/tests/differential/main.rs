@@ -136,7 +136,7 @@ fn compare(seed: u64, tally: &mut Tally) -> Vec<Feature> {
 /// Compares deadlock and liveness, without and with the system's losses. Returns the graph with losses.
 fn compare_liveness(case: &Case, dice: &mut Dice, tally: &mut Tally) -> Option<Graph> {
     let mut compare = |losses| {
-        let graph = Graph::for_liveness(&case.setup, losses);
+        let graph = Graph::for_liveness(case, losses);
         tally.count(if graph.is_some() { "graphs for liveness" } else { "too many debts" });
         runs::compare(case, graph.as_ref()?, losses, dice, tally);
         graph

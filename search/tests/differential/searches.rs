@@ -304,7 +304,7 @@ impl<'a> Comparison<'a> {
         let last = states.last().unwrap().view();
         assert!(!question.ends.iter().flatten().any(|end| end.holds(case.setup.program, &last)), "{report}");
 
-        let Some(graph) = Graph::for_liveness(&case.setup, None) else {
+        let Some(graph) = Graph::for_liveness(case, None) else {
             return tally.count("too many debts");
         };
         let is_it = |state: usize| graph.worlds[state].sight() == last.sight() && graph.is_at_rest(state);
