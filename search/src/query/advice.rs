@@ -6,7 +6,7 @@ use tracefile::numbers::grouped;
 use super::obligation::Conclusion;
 use super::refusal::Feature;
 use super::report::Report;
-use super::{DEFAULT_STATES, Query, Strategy};
+use super::{Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::storage::disk::Disk;
 
@@ -207,9 +207,9 @@ impl Query {
     fn raised(&self, budget: Budget) -> Option<Suggested> {
         let limits = &self.settings;
         Some(match budget {
-            Budget::States => {
-                Suggested::States(limits.max_states.unwrap_or(DEFAULT_STATES).max(1).saturating_mul(GROWTH))
-            }
+            Budget::States => Suggested::States(
+                limits.max_states.unwrap_or(self.default_limit()).max(1).saturating_mul(GROWTH),
+            ),
             Budget::Time => Suggested::Seconds(limits.max_time?.as_secs().max(1).saturating_mul(GROWTH)),
             // States grow exponentially with the depth.
             Budget::Depth => Suggested::Depth(limits.max_depth?.saturating_add(2)),

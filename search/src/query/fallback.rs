@@ -9,7 +9,7 @@ use super::refusal::{Feature, QueryError};
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
-use super::{DEFAULT_STATES, Query, Strategy};
+use super::{Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::strategy::work::Work;
 
@@ -41,14 +41,18 @@ impl Query {
         }
         let remarks = &first.details.remarks;
         let work = remarks.work.max(WORK_MIN);
-        let mut fallback =
-            Fallback { work, work_of_walks: work, states: DEFAULT_STATES, reduces: remarks.would_reduce };
+        let mut fallback = Fallback {
+            work,
+            work_of_walks: work,
+            states: self.default_limit(),
+            reduces: remarks.would_reduce,
+        };
         if remarks.would_use_persistent_sets
             || remarks.would_weaken && (remarks.would_reduce || !self.no_weaker_links)
         {
             fallback.reduces = true;
             fallback.work += PROOF_SHARES * work;
-            fallback.states += DEFAULT_STATES;
+            fallback.states += self.default_limit();
         }
 
         // These searches replace the report only if they decide more than an accepted bound does.

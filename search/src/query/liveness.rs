@@ -12,7 +12,7 @@ use super::run::Run;
 use super::start::Start;
 use super::vacuity::{self, Usage};
 use super::warnings::Warnings;
-use super::{DEFAULT_STATES, Liveness, Query, Strategy, budgets};
+use super::{Liveness, Query, Strategy, budgets};
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
 use crate::results::{Results, Verdict};
@@ -43,7 +43,7 @@ impl Query {
         let query = &Self { disk: None, probes: None, ..self.clone() };
         let mut settings = self.settings.clone();
         if query.is_unlimited() {
-            settings.max_states = Some(DEFAULT_STATES);
+            settings.max_states = Some(self.default_limit());
         }
         if self.disk.is_some() {
             settings.max_memory = settings.max_memory.map(|bytes| bytes.max(TABLES_MIN));

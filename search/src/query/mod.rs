@@ -187,6 +187,9 @@ pub struct Query {
     /// Whether reaching a limit on depth, states, walks or time is a pass. Running out of memory never is, unless the walks of
     /// [`Strategy::Auto`] continue to another limit.
     pub accept_bound: bool,
+    /// Replaces [`DEFAULT_STATES`], so that a test of what happens at that limit is quick.
+    #[doc(hidden)]
+    pub default_states: Option<u64>,
 
     /// The folder for checkpoints and spilled states.
     pub disk: Option<Disk>,
@@ -254,6 +257,10 @@ impl Query {
         let ending = &self.settings.goals;
         let is_other = |goal: &&Predicate| ending.iter().all(|it| it.name() != goal.name());
         ending.iter().chain(self.reachable.iter().filter(is_other))
+    }
+
+    fn default_limit(&self) -> u64 {
+        self.default_states.unwrap_or(DEFAULT_STATES)
     }
 
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.

@@ -12,7 +12,7 @@ use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::Feature;
 use super::witness::Witness;
-use super::{DEFAULT_STATES, Query, Strategy, advice};
+use super::{Query, Strategy, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
 use crate::model::state::State;
@@ -145,7 +145,8 @@ impl Report {
             conclusion => conclusion,
         };
         if query.is_unlimited() && self.results.verdict == Verdict::BudgetSpent(Budget::States) {
-            self.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
+            self.notes
+                .push(format!("no limit was given, assumed {}", counted(query.default_limit(), "state")));
         }
         self.advice = advice::of(query, &self);
         if self.conclusion == Conclusion::Failed {

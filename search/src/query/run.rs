@@ -8,7 +8,7 @@ use super::refusal::QueryError;
 use super::report::{Details, Report};
 use super::start::Start;
 use super::warnings::Warnings;
-use super::{DEFAULT_STATES, Query, Strategy, budgets};
+use super::{Query, Strategy, budgets};
 use crate::config::{Capacity, Config, Overflow};
 use crate::counterexample::record::system_of;
 use crate::model::state::State;
@@ -46,7 +46,7 @@ impl Query {
         }
         let mut settings = self.settings.clone();
         if self.is_unlimited() {
-            settings.max_states = Some(DEFAULT_STATES);
+            settings.max_states = Some(self.default_limit());
         }
         let mut report = Report::of(Verdict::Canceled.into());
         report.ledger.open_properties(self, false);

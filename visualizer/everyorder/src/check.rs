@@ -354,6 +354,13 @@ impl Check {
         self
     }
 
+    /// See [`Query::default_states`].
+    #[doc(hidden)]
+    pub fn default_states(mut self, states: u64) -> Self {
+        self.job.query.default_states = Some(states);
+        self
+    }
+
     /// Searches. A pass prints what it has checked, and what it has not.
     ///
     /// # Panics

@@ -6,7 +6,7 @@ use crate::query::allocation::{FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
 use crate::query::omission::Omission;
 use crate::query::report::Report;
-use crate::query::{DEFAULT_STATES, Query, Strategy};
+use crate::query::{Query, Strategy};
 use crate::results::{Budget, Verdict};
 
 pub(super) struct Exhaustive {
@@ -21,7 +21,7 @@ pub(super) struct Exhaustive {
 
 impl Exhaustive {
     pub(super) fn new(query: &Query, reduces_late: bool) -> Self {
-        let plain_states = (reduces_late && query.is_unlimited()).then_some(DEFAULT_STATES);
+        let plain_states = (reduces_late && query.is_unlimited()).then_some(query.default_limit());
         Self { reduces_late, plain_states, has_idle_property: false, has_ended: false }
     }
 }

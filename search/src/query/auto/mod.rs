@@ -29,7 +29,7 @@ use super::report::Report;
 use super::run::Run;
 use super::start::Start;
 use super::totals::Totals;
-use super::{DEFAULT_STATES, Query, Strategy};
+use super::{Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::strategy::work::Work;
 
@@ -216,7 +216,7 @@ impl Query {
 
     /// Returns the steps of all searches together.
     pub(super) fn budget(&self) -> u64 {
-        let default = if self.settings.max_time.is_some() { u64::MAX } else { DEFAULT_STATES };
+        let default = if self.settings.max_time.is_some() { u64::MAX } else { self.default_limit() };
         self.settings.max_states.unwrap_or(default)
     }
 }

@@ -362,14 +362,14 @@ fn a_livelock_behind_endless_queues_is_found_although_the_search_stops_early() {
     // The second burst exceeds the capacity that the first states suggest.
     for burst in [0, 3] {
         let model = endless(burst).eventually_always(Predicate::never());
-        concludes(Failed, Check::new(model).auto().strict());
+        concludes(Failed, Check::new(model).default_states(500_000).auto().strict());
     }
 }
 
 #[test]
 fn a_trap_behind_endless_queues_is_found_although_the_search_stops_early() {
     let model = endless(1).goal(is_done().not());
-    concludes(Trapped, Check::new(model).can_finish());
+    concludes(Trapped, Check::new(model).default_states(500_000).can_finish());
 }
 
 /// Queues two jobs on its link to itself, and two more during the first. That needs room for three.

@@ -135,7 +135,7 @@ fn a_late_value_of_a_history_variable_revives_a_message() {
 fn auto_and_the_fallback_see_such_a_message() {
     let check = visit(40, 40, 250);
     assert_violated_while_reduced(check.clone().auto());
-    assert_violated_while_reduced(check);
+    assert_violated_while_reduced(check.default_states(30_000));
 }
 
 /// Votes for both servers at once. Or it votes against its favorite, waits, and may play a joker in the end.

@@ -53,6 +53,11 @@ pub(crate) fn chatty(numbers: u8, top: u32) -> Model {
     Model::new().node(FIRST, Chatty { numbers, count: 0, top })
 }
 
+/// Returns a check without options, whose default limit is reached quickly.
+fn short(model: Model) -> Check {
+    Check::new(model).default_states(30_000)
+}
+
 pub(crate) fn below(limit: u32) -> Predicate {
     Predicate::holds("below", move |view| view.nodes::<Chatty>().map(|(_, it)| it.count).sum::<u32>() < limit)
 }
@@ -283,12 +288,12 @@ fn healing_runs_go_on_after_a_reduced_search() {
 
 #[test]
 fn an_undecided_default_search_goes_on() {
-    let check = Check::new(chatty(40, 50).invariant(below(50)));
+    let check = short(chatty(40, 50).invariant(below(50)));
     let report = check.clone().run();
     assert!(report.to_string().contains("so the strategy `auto` followed"));
     assert_eq!(TraceFile::load(&report.traces[0]).unwrap().search.strategy, "auto");
     check.assert_violates("below");
-    Check::new(chatty(40, 50).goal(below(50).not())).assert_ok();
+    short(chatty(40, 50).goal(below(50).not())).assert_ok();
 }
 
 #[test]
@@ -298,27 +303,27 @@ fn an_accepted_default_limit_hides_no_violation() {
 
 #[test]
 fn an_accepted_default_limit_hides_no_goal() {
-    // The limit ends the search at depth 6, and a check of deadlock turns the reduction off.
+    // The limit ends the search before the goal, and a check of deadlock turns the reduction off.
     let model = chatty(40, 7).goal(below(7).not()).ends_when(Predicate::always());
-    let report = Check::new(model).deadlock().accept_bound().run();
+    let report = short(model).deadlock().accept_bound().run();
     assert!(report.to_string().starts_with("passed within its bound"), "{report}");
 }
 
 #[test]
 fn going_on_decides_no_liveness_property() {
     let report =
-        Check::new(chatty(40, 50).eventually_always(below(51))).links(everyorder::Links::AtMostOnce).run();
+        short(chatty(40, 50).eventually_always(below(51))).links(everyorder::Links::AtMostOnce).run();
     assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
     let property = report.obligations().iter().find(|it| it.name.contains("below")).unwrap();
     assert_ne!(property.status, Status::Exhausted);
 
     let missed = chatty(40, 50).eventually_always(below(51)).goal(below(51).not());
-    assert_eq!(Check::new(missed).run().conclusion(), Conclusion::GoalNotFound);
+    assert_eq!(short(missed).run().conclusion(), Conclusion::GoalNotFound);
 }
 
 #[test]
 fn a_chosen_strategy_or_limit_ends_the_search() {
-    let check = Check::new(chatty(40, 50).invariant(below(50)));
+    let check = short(chatty(40, 50).invariant(below(50)));
     for check in [check.clone().max_states(1_000), check.strategy(Default::default(), 0)] {
         assert_eq!(check.run().conclusion(), Conclusion::Undecided);
     }
@@ -415,7 +420,7 @@ fn the_search_with_lazy_clients_is_reduced_too() {
 
     let report = Check::new(model.clone().goal(goal.clone())).auto().max_states(100_000).verbose().run();
     assert!(report.is_ok() && report.to_string().contains("a reduced search with lazy clients"), "{report}");
-    Check::new(model.clone().goal(goal)).assert_ok();
+    short(model.clone().goal(goal)).assert_ok();
 
     // The search for this goal cannot be reduced, so it ends at its limit.
     let of_network =
