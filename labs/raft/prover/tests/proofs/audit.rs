@@ -38,7 +38,12 @@ const LARGE: Case = Case { admin: "LEARN:4;CHANGE:1,2,4", effort: 100_000, ..ELE
 /// A bug can make the states of a node endless.
 const STATES_OF_BUG: usize = 10_000;
 
+/// Without `--include-ignored`, one in so many of the other designs and of the flaws is audited.
+const SAMPLED: usize = 3;
+
 pub(crate) fn trials() -> Vec<Trial> {
+    let sample = designs::sample();
+    let is_left_out = |number: usize| number % SAMPLED != sample % SAMPLED;
     let mut trials = vec![
         trial("audit::reference", || is_proved(Handout, &SMALL)),
         trial("audit::reference_large", || is_proved(Handout, &[LARGE])),
@@ -46,16 +51,20 @@ pub(crate) fn trials() -> Vec<Trial> {
         trial("audit::seeded_bug", || is_not_falsely_proved(Handout)).with_ignored_flag(true),
     ];
 
-    for (name, _) in raft_variants::right() {
-        trials.push(trial(format!("audit::design::{name}"), || is_proved(Other::named(name), &SMALL)));
+    for (number, (name, _)) in raft_variants::right().enumerate() {
+        let small = trial(format!("audit::design::{name}"), || is_proved(Other::named(name), &SMALL));
+        trials.push(small.with_ignored_flag(is_left_out(number)));
+
         let large = trial(format!("audit::large::{name}"), || is_proved(Other::named(name), &[LARGE]));
         trials.push(large.with_ignored_flag(true));
     }
 
-    for (flaw, base) in variants::<Flaw>()[1..].iter().zip(["quiet", "etcd-like", "batching"].iter().cycle())
-    {
-        let design = Other::named(&format!("{base}+{flaw}"));
-        trials.push(trial(format!("audit::flaw::{base}+{flaw}"), move || is_not_falsely_proved(design)));
+    let bases = ["quiet", "etcd-like", "batching"];
+    for (number, flaw) in variants::<Flaw>()[1..].iter().enumerate() {
+        let name = format!("{}+{flaw}", bases[number % bases.len()]);
+        let design = Other::named(&name);
+        let flawed = trial(format!("audit::flaw::{name}"), move || is_not_falsely_proved(design));
+        trials.push(flawed.with_ignored_flag(is_left_out(number / bases.len())));
     }
     trials
 }
