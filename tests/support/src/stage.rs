@@ -384,7 +384,8 @@ impl Stage<'_, Perhaps> {
 impl Stage<'_, StillPossible> {
     /// Also lets the stage pass when this many states violate nothing and there are more: for spaces that are small in
     /// some correct designs, and in others too large to be decided. It also passes undecided if only
-    /// [lent timers](SearchTest::lend_timers) lead from a state to the goal, or if the budget ends before that is known.
+    /// a second try with [lent timers](SearchTest::lend_timers) and duplicates leads from a state to the goal, or if the budget ends
+    /// before that is known.
     pub fn or_states(mut self, states: u64) -> Self {
         self.settings.max_states = Some(states);
         self.settings.max_memory = effort::modest_memory(&self.settings);
