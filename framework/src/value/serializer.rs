@@ -39,6 +39,8 @@ enum Kind {
 /// Collects the parts of a compound value.
 pub(super) struct Collect {
     kind: Kind,
+    /// The items of a list while all are bytes. Serde presents a `Vec<u8>` as numbers, each of which takes 32 bytes as a value.
+    bytes: Vec<u8>,
     items: Vec<Value>,
     fields: Vec<(String, Value)>,
     entries: Vec<(Value, Value)>,
@@ -47,16 +49,35 @@ pub(super) struct Collect {
 
 impl Collect {
     fn new(kind: Kind) -> Self {
-        Self { kind, items: Vec::new(), fields: Vec::new(), entries: Vec::new(), key: None }
+        Self {
+            kind,
+            bytes: Vec::new(),
+            items: Vec::new(),
+            fields: Vec::new(),
+            entries: Vec::new(),
+            key: None,
+        }
     }
 
     fn item<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
         let value = value.serialize(ToValue)?;
         match self.kind {
             Kind::Record(_) => self.fields.push((self.fields.len().to_string(), value)),
-            _ => self.items.push(value),
+            Kind::List if let Some(byte) = as_byte(&value).filter(|_| self.items.is_empty()) => {
+                self.bytes.push(byte)
+            }
+            _ => {
+                self.unpack_bytes();
+                self.items.push(value);
+            }
         }
         Ok(())
+    }
+
+    fn unpack_bytes(&mut self) {
+        for byte in self.bytes.drain(..) {
+            self.items.push(Value::Int(byte.into()));
+        }
     }
 
     fn field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<(), Error> {
@@ -64,9 +85,13 @@ impl Collect {
         Ok(())
     }
 
-    fn finish(self) -> Value {
+    fn finish(mut self) -> Value {
         match self.kind {
-            Kind::List => as_bytes(&self.items).map_or(Value::List(self.items), Value::Bytes),
+            Kind::List if self.bytes.len() >= LONG_LIST => Value::Bytes(self.bytes),
+            Kind::List => {
+                self.unpack_bytes();
+                Value::List(self.items)
+            }
             Kind::Tuple => Value::Tuple(self.items),
             Kind::Map => Value::Map(self.entries),
             Kind::Record(name) => Value::Record { name: name.to_owned(), fields: self.fields },
@@ -77,10 +102,8 @@ impl Collect {
 /// The length from which a list has more parts than a trace file takes.
 const LONG_LIST: usize = 200_000;
 
-/// A long `Vec<u8>` as one value. Serde presents it as a list of numbers.
-fn as_bytes(items: &[Value]) -> Option<Vec<u8>> {
-    let byte = |item: &Value| if let Value::Int(number) = item { u8::try_from(*number).ok() } else { None };
-    (items.len() >= LONG_LIST).then(|| items.iter().map(byte).collect())?
+fn as_byte(value: &Value) -> Option<u8> {
+    if let Value::Int(number) = value { u8::try_from(*number).ok() } else { None }
 }
 
 fn record(name: &'static str, fields: Vec<(String, Value)>) -> Value {

@@ -330,6 +330,10 @@ fn a_node_that_cannot_be_decoded_is_refused_with_attribute_and_field() {
 fn a_long_byte_vector_is_one_value_of_a_trace() {
     let value = framework::testing::Value::of(&vec![7_u8; 1 << 20]);
     assert_eq!(value, framework::testing::Value::Bytes(vec![7; 1 << 20]));
+
+    let numbers = [1, 2, 300, 4];
+    let list = framework::testing::Value::List(numbers.map(framework::testing::Value::Int).to_vec());
+    assert_eq!(framework::testing::Value::of(&numbers.to_vec()), list);
 }
 
 /// `A` sends two numbers and retries forever; every handler tosses a coin that decides nothing.
