@@ -64,7 +64,9 @@ impl Why {
         let holds = row.holds(step);
         let truth = row.truth.get(step);
         // No step is to blame for what did not happen.
-        let is_absence = row.is_finding && model.file().verdict.is_absence();
+        let verdict = &model.file().verdict;
+        let hangs = matches!(verdict.kind.as_str(), "stuck" | "livelock");
+        let is_absence = row.is_finding && (verdict.is_absence() || hangs);
         let since = since(row, step).filter(|since| !is_absence || *since == 0 || *since < step);
         let decisive = since.filter(|since| *since > 0);
         let changes = decisive.map_or_else(Vec::new, |since| match model.acting(since) {
