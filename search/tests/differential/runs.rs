@@ -66,7 +66,10 @@ pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut
         others.iter().for_each(|other| other.add_property(&mut query));
         let report = query.run(&case.starts[0]).unwrap();
         assert_eq!(report.conclusion, Conclusion::Passed, "with {losses:?} losses: {report}");
-        if case.has(Feature::Duplicating) {
+
+        // The main search can pass through pruned states while an `init` waits for a choice, and finds deadlocks beyond them.
+        let may_evade_prune = case.prune.is_some() && case.has(Feature::InitChoices);
+        if case.has(Feature::Duplicating) && !may_evade_prune {
             check_without_duplicates(case, query, tally);
         }
     }
