@@ -151,7 +151,6 @@ fn ask(
         properties: &[property],
         losses: None,
         max_handler_calls,
-        is_too_large: false,
         seed: 0,
         stops_early: false,
         announce_drops: None,

@@ -7,7 +7,7 @@ use super::ledger::{Entry, Key, kind_of};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
 use super::refusal::QueryError;
-use super::report::{Details, Report};
+use super::report::{Details, Finish, Report};
 use super::run::Run;
 use super::start::Start;
 use super::vacuity::{self, Usage};
@@ -113,13 +113,11 @@ impl Run<'_> {
 
         // If a property may stay open, giving up early could turn a failure into a pass.
         let may_pass_open = !query.strict && numbers.iter().any(|number| query.may_leave_open(*number));
-        let handlers = ledger.status(Key::new(Kind::Handlers, 0, is_lazy));
         let questions = Questions {
             stuck,
             properties: &properties,
             losses: query.losses,
             max_handler_calls: query.calls(),
-            is_too_large: matches!(handlers, Some(Status::UpToStates { .. })),
             seed: query.seed,
             stops_early: has_default_limit && !query.accept_bound && !may_pass_open,
             announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),
@@ -230,7 +228,7 @@ impl Run<'_> {
     /// Settles one obligation. Returns whether a limit prevents the query from establishing it.
     fn settle_finding(&mut self, finding: Finding<'_>, searched: &Searched, scope: &Status) -> bool {
         let Finding { key, property, answered, usage } = finding;
-        let Answered { answer, is_untriggered, holds_at_start, skips_a_node } = answered;
+        let Answered { answer, is_untriggered, holds_at_start, skips_a_node, in_trap } = answered;
         let query = self.query;
         let name = property.map(Liveness::name).unwrap_or_default();
         let is_cut = *scope != Status::Exhausted;
@@ -255,6 +253,9 @@ impl Run<'_> {
             }
             Answer::Limited | Answer::Finish(FinishAnswer::NotDecided { .. }) => {
                 is_limited = true;
+                if query.accept_bound && property.is_some() {
+                    unchecked = Some(stopped(&name, searched));
+                }
                 scope.clone()
             }
             Answer::Holds | Answer::Finish(FinishAnswer::Always { .. }) => Status::Exhausted,
@@ -284,7 +285,7 @@ impl Run<'_> {
         }
 
         if let Answer::Finish(answer) = answer {
-            self.report.note_finish(key.number, name, answer);
+            self.report.note_finish(key.number, Finish { goal: name, answer, in_trap });
         }
         let usage = usage.max(Usage::of(false, is_untriggered || holds_at_start));
         self.report.ledger.settle(key, Entry { status, usage, omissions });

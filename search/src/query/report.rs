@@ -1,6 +1,7 @@
 //! The answer to a query.
 
 use framework::sorted::{SortedMap, SortedSet};
+use framework::testing::Outcome;
 use tracefile::TraceFile;
 use tracefile::file::{Finding, Origin};
 use tracefile::numbers::counted;
@@ -14,7 +15,7 @@ use super::refusal::Feature;
 use super::witness::Witness;
 use super::{Query, Strategy, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
-use crate::counterexample::record::record_with_goals;
+use crate::counterexample::record::{blame, record_with_goals};
 use crate::model::state::State;
 use crate::results::missed::Missed;
 use crate::results::{Budget, Results, Trace, Verdict};
@@ -60,7 +61,7 @@ pub struct Report {
     /// The numbers of the goals for which a search has ended at a limit, so that there may be a better way to them.
     pub(super) cut_goals: SortedSet<usize>,
     /// By the number of a property, its name and the worst answer to whether its goal stays reachable.
-    finishes: SortedMap<usize, (String, FinishAnswer)>,
+    finishes: SortedMap<usize, Finish>,
 }
 
 /// The parts of a [`Report`] that depend on the strategy.
@@ -95,6 +96,15 @@ pub struct Details {
     pub(super) witnesses: Vec<Option<Witness>>,
 }
 
+/// The answer to whether a goal stays reachable.
+#[derive(Clone, Debug)]
+pub(super) struct Finish {
+    pub(super) goal: String,
+    pub(super) answer: FinishAnswer,
+    /// The outcome of the goal in its trap, if it has one.
+    pub(super) in_trap: Outcome,
+}
+
 impl Report {
     /// Returns an undecided report of one search.
     pub(super) fn of(results: Results) -> Self {
@@ -119,14 +129,14 @@ impl Report {
         }
     }
 
-    pub(super) fn note_finish(&mut self, number: usize, goal: String, answer: FinishAnswer) {
+    pub(super) fn note_finish(&mut self, number: usize, finish: Finish) {
         let badness = |answer: &FinishAnswer| match answer {
             FinishAnswer::Always { .. } => 0,
             FinishAnswer::NotDecided { .. } => 1,
             FinishAnswer::Trap(_) => 2,
         };
-        if self.finishes.get(&number).is_none_or(|(_, known)| badness(&answer) > badness(known)) {
-            self.finishes.insert(number, (goal, answer));
+        if self.finishes.get(&number).is_none_or(|known| badness(&finish.answer) > badness(&known.answer)) {
+            self.finishes.insert(number, finish);
         }
     }
 
@@ -182,8 +192,9 @@ impl Report {
             }
         }
         let search = Results { missed: None, ..self.results.clone() };
-        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: search.clone() });
-        self.can_finish = std::mem::take(&mut self.finishes).into_values().map(with_search).collect();
+        let with_search =
+            |it: &Finish| (it.goal.clone(), CanFinish { answer: it.answer.clone(), search: search.clone() });
+        self.can_finish = self.finishes.values().map(with_search).collect();
         self.notes.extend(confirmations(&self.obligations, &self.omissions));
         self
     }
@@ -212,12 +223,18 @@ impl Report {
     }
 }
 
-/// Returns the reason why a query does not pass if it has properties, and has left out all of them.
+/// Returns the reason why a query does not pass if it has properties, and has decided none of them.
 fn nothing_decided(obligations: &[Obligation]) -> Option<String> {
     let is_property =
         |it: &&Obligation| !matches!(it.kind, Kind::Handlers | Kind::Systems) && !it.lazy_clients;
     let properties = Vec::from_iter(obligations.iter().filter(is_property));
-    if properties.iter().any(|it| it.status != Status::LeftOut) {
+
+    // Within an accepted bound an invariant holds, but no run has come to its end.
+    let is_decided = |it: &&Obligation| match it.kind {
+        Kind::CanFinish | Kind::Livelock | Kind::Liveness => it.status == Status::Exhausted,
+        _ => it.status != Status::LeftOut,
+    };
+    if properties.iter().any(is_decided) {
         return None;
     }
 
@@ -287,6 +304,10 @@ impl Query {
             _ => None,
         })?;
         let reason = format!("`{goal}` is unreachable from the last state");
-        record(&trap.trace, "goal-lost", format!("`{goal}` is still possible"), reason)
+        let mut file = record(&trap.trace, "goal-lost", format!("`{goal}` is still possible"), reason)?;
+        if let Some(finish) = report.finishes.values().find(|finish| finish.goal == *goal) {
+            file.verdict.blame = blame(&finish.in_trap);
+        }
+        Some(file)
     }
 }

@@ -230,7 +230,8 @@ impl Run<'_> {
             bounds.push(omission);
         }
         let scope = Status::of(results, query.strategy.samples());
-        let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
+        // Walks only notice states in which no event at all has an effect.
+        let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock || query.strategy.samples();
         let is_reduced_fully =
             results.coverage.exhausted && matches!(seen.details.reduction, Some(Reduction::On { .. }));
         let usage = |name: &str| {

@@ -31,7 +31,7 @@ pub use capture::Capture;
 pub use child::Child;
 pub use death::{Cause, Death};
 pub use journal::{Journal, Noted};
-pub use memory::{default_limit, limit_memory, limit_of_machine, resident};
+pub use memory::{default_limit, limit_memory, limit_of_machine, limit_of_process, resident};
 pub use output::Output;
 pub use progress::{CancelToken, Progress, ProgressCallback};
 pub use stopwatch::Stopwatch;

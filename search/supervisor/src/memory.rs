@@ -15,6 +15,12 @@ pub fn default_limit() -> u64 {
     limit_of_machine().min(granted)
 }
 
+/// Returns the memory beyond which this process would abort, or slow the machine down.
+#[doc(hidden)]
+pub fn limit_of_process() -> u64 {
+    limit_of_machine().min(memory::address_space().hard.unwrap_or(u64::MAX))
+}
+
 /// Returns three quarters of the memory that is available to all processes together.
 #[doc(hidden)]
 pub fn limit_of_machine() -> u64 {

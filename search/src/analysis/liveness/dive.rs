@@ -14,6 +14,12 @@ use crate::strategy::walk::random::{Random, mix};
 /// The successors that each series of dives may compute. A series is judged as a whole, and most failures show in a short one.
 const SERIES: [u64; 3] = [50_000, 250_000, 1_000_000];
 
+/// New nodes and messages of this size count as one successor.
+const BYTES_PER_SUCCESSOR: u64 = 4 << 10;
+
+/// A dive ends after a state whose successors take more. It goes far deeper than any limit, and nodes may grow with every step.
+const STEP_BYTES_MAX: u64 = 1 << 20;
+
 /// The greatest number of dives in a series. Those of a small system soon repeat each other.
 const DIVES_MAX: u64 = 2_000;
 
@@ -88,9 +94,8 @@ pub(super) fn sample(
     };
 
     for _ in 0..DIVES_MAX {
-        let engine = &diver.stepper.engine;
-        engine.settings.supervision.still_works();
-        if roots.is_empty() || diver.successors_left == 0 || engine.budget_spent(&[], false).is_some() {
+        diver.stepper.engine.settings.supervision.still_works();
+        if roots.is_empty() || diver.is_spent() {
             break;
         }
 
@@ -103,6 +108,10 @@ pub(super) fn sample(
 }
 
 impl Diver<'_, '_> {
+    fn is_spent(&self) -> bool {
+        self.successors_left == 0 || self.stepper.engine.budget_spent(&[], false).is_some()
+    }
+
     fn dive(&mut self, root: Step<'_>) -> Result<(), Halt> {
         if self.stepper.is_cut(root.to) {
             return Ok(());
@@ -168,7 +177,7 @@ impl Diver<'_, '_> {
 
     /// Takes the least of some steps after which the dive can continue. Each ends with its number. Returns whether there was one.
     fn take_first(&mut self, mut ranked: Vec<(usize, u64, usize)>) -> Result<bool, Halt> {
-        if self.successors_left == 0 {
+        if self.is_spent() {
             return Ok(false);
         }
         order::sort_by_key(&mut ranked, |rank| *rank);
@@ -183,9 +192,16 @@ impl Diver<'_, '_> {
     }
 
     fn expand(&mut self) -> Result<(), Halt> {
+        let before = self.stepper.engine.space.bytes();
         self.stepper.steps(&self.at, &mut self.steps)?;
         self.visited.insert(hash_words(&self.at));
-        self.successors_left = self.successors_left.saturating_sub(self.steps.len() as u64);
+
+        let growth = self.stepper.engine.space.bytes().saturating_sub(before);
+        let cost = self.steps.len() as u64 + growth / BYTES_PER_SUCCESSOR;
+        self.successors_left = self.successors_left.saturating_sub(cost);
+        if growth > STEP_BYTES_MAX {
+            self.steps.clear();
+        }
         Ok(())
     }
 }

@@ -31,6 +31,9 @@ const DUPLICATE: u32 = 1 << 31;
 /// The states of a graph's [beginning](Extent::Beginning). Endless queues show before that.
 const BEGINNING_STATES: u64 = 2 * ENDLESS_STATES;
 
+/// The states at which it first looks at its queues.
+const FIRST_LOOK: u64 = ENDLESS_STATES / 100;
+
 /// A limit on states counts those of the system, each of which can occur with several sets of debts. So the graph may have this many
 /// times the limit, up to a size that takes seconds.
 const DEBTS_PER_STATE: u64 = 10;
@@ -122,7 +125,7 @@ impl<'s> Graph<'s> {
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         Self {
             has_optional_actions: actions.any(Action::is_optional),
-            next_look: if stops_early { ENDLESS_STATES } else { u64::MAX },
+            next_look: if stops_early { FIRST_LOOK } else { u64::MAX },
             has_stopped_early: false,
             extent,
             sample: None,
@@ -302,14 +305,19 @@ impl<'s> Graph<'s> {
         if states < self.next_look || self.sample.is_some() {
             return None;
         }
-        self.next_look = states * 2;
+        self.next_look = if states < ENDLESS_STATES { ENDLESS_STATES.min(states * 2) } else { states * 2 };
 
         // A prune or an assumption may bound them.
         let engine = &self.stepper.engine;
         let mut cuts = engine.pruned.iter().enumerate().filter(|(prune, _)| Some(*prune) != self.done);
         let is_bounded =
             engine.properties.has_read_network.load(Ordering::Relaxed) || cuts.any(|(_, states)| *states > 0);
-        let is_endless = !is_bounded && Pile::of_outboxes(&engine.space).is_endless(&engine.space);
+        if is_bounded {
+            return None;
+        }
+
+        let pile = Pile::of_outboxes(&engine.space);
+        let is_endless = (states >= ENDLESS_STATES || pile.is_long()) && pile.is_endless(&engine.space);
         self.has_stopped_early = is_endless;
         is_endless.then_some(Verdict::BudgetSpent(Budget::States))
     }

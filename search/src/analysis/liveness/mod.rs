@@ -25,14 +25,14 @@ use std::time::Instant;
 use ahash::AHashSet;
 use framework::Address;
 use framework::linearizability::Monitor;
-use framework::testing::{Predicate, View};
+use framework::testing::{Outcome, Predicate, View};
 
 use self::deadlock::Movement;
 use self::explain::printed;
 use self::fairness::{Excluded, Turn};
 use self::graph::{Edge, Extent, Graph, NONE, Status, events, path_by};
 use self::steps::Stepper;
-use self::trap::FinishAnswer;
+use self::trap::{FinishAnswer, TrapDetails};
 use crate::config::{Capacity, Config, Overflow};
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
@@ -94,8 +94,6 @@ pub(crate) struct Questions<'a> {
     /// See [`Query::losses`](crate::Query::losses).
     pub(crate) losses: Option<u16>,
     pub(crate) max_handler_calls: u64,
-    /// Whether the system is known to have more states than the limit.
-    pub(crate) is_too_large: bool,
     /// The seed of [dives](dive).
     pub(crate) seed: u64,
     /// Whether to give up on queues that grow without end, before the limit on states.
@@ -130,11 +128,19 @@ pub(crate) struct Answered {
     pub(crate) holds_at_start: bool,
     /// Whether the answer needs a state in which the goal skips a node that has yet to restart.
     pub(crate) skips_a_node: bool,
+    /// The outcome of the goal in its trap, if it has one.
+    pub(crate) in_trap: Outcome,
 }
 
 impl From<Answer> for Answered {
     fn from(answer: Answer) -> Self {
-        Self { answer, is_untriggered: false, holds_at_start: false, skips_a_node: false }
+        Self {
+            answer,
+            is_untriggered: false,
+            holds_at_start: false,
+            skips_a_node: false,
+            in_trap: Outcome::default(),
+        }
     }
 }
 
@@ -201,16 +207,13 @@ fn check_or_dive(starts: &[State], config: &Config, questions: Questions<'_>) ->
 
     for series in dive::series(questions.seed, config.max_states) {
         let (results, answers) = check(Extent::Dives(series));
+        // What the engine cannot model, such as too many leases, may lie beyond the user's limit.
+        if matches!(results.verdict, Verdict::Refused { .. }) {
+            break;
+        }
         if !results.verdict.is_without_finding() {
             return (results, answers);
         }
-    }
-
-    // The search for violations has looked for plain deadlocks up to the limit, and the graph could not be completed.
-    let only_adds_debts =
-        questions.properties.is_empty() && questions.losses.is_none() && !starts[0].links().consume();
-    if questions.is_too_large && only_adds_debts {
-        return (results, answers);
     }
 
     let has_time = config.max_time.is_none_or(|max| overtime::charged(begun) < max);
@@ -371,11 +374,15 @@ impl Checker<'_> {
             && !triggers.is_empty()
             && triggers.iter().all(is_done);
         let lasting = self.lasting(property, &holds)?;
+        let mut in_trap = Outcome::default();
         let (answer, skips_a_node) = if let Liveness::CanFinish(goal) = property {
             let mut finishes = holds;
-            let (answer, losses) = self.graph.can_finish(self.starts, goal, &mut finishes);
-            let note = |loss| format!("on the way into the trap of `{}`, {loss}", goal.name());
-            self.answers.notes.extend(losses.into_iter().map(note));
+            let (answer, details) = self.graph.can_finish(self.starts, goal, &mut finishes);
+            if let Some(TrapDetails { remarks, outcome }) = details {
+                let note = |remark| format!("on the way into the trap of `{}`, {remark}", goal.name());
+                self.answers.notes.extend(remarks.into_iter().map(note));
+                in_trap = outcome;
+            }
             let is_certain = matches!(answer, FinishAnswer::Always { .. });
             let skips_a_node = lasting.is_some_and(|mut finishes| {
                 let has_traps = !self.graph.traps(&mut finishes).is_empty();
@@ -401,7 +408,7 @@ impl Checker<'_> {
             (answer, skips_a_node)
         };
         let is_untriggered = matches!(property, Liveness::LeadsTo(..)) && triggers.is_empty();
-        Ok(Answered { answer, is_untriggered, holds_at_start, skips_a_node })
+        Ok(Answered { answer, is_untriggered, holds_at_start, skips_a_node, in_trap })
     }
 
     /// Returns the states in which a goal `holds`, without those in which it skips a node while a restart is still to come. Returns `None`

@@ -1,5 +1,6 @@
 //! The steps of a state when messages can be lost. A handler is one step, together with all its choices.
 
+use std::cell::Cell;
 use std::hash::Hash;
 use std::rc::Rc;
 
@@ -157,8 +158,10 @@ impl Effects {
 /// A message in flight.
 struct Loss {
     envelope: Rc<Envelope>,
-    /// The word that has its sender's messages, without this one.
-    word: ComponentId,
+    /// Its place among its sender's messages.
+    place: usize,
+    /// The word that has those messages without this one, once it was needed.
+    word: Cell<Option<ComponentId>>,
     /// Whether its link [may drop it unseen](Links::may_drop_unseen).
     has_later_copy: bool,
 }
@@ -251,11 +254,15 @@ impl<'s> Stepper<'s> {
 
         if self.has_loss_left(words) {
             for node in 0..self.engine.space.len() {
-                for Loss { envelope, word, .. } in self.losses_at(words, node).iter() {
+                for loss in self.losses_at(words, node).iter() {
                     next.copy_from_slice(words);
-                    next[self.network_word(node)] = *word;
+                    self.lose(&mut next, node, loss);
                     next[lost_word(words)] += 1;
-                    steps.push(Step { to: &next, moves: &[Move::Lose(Rc::clone(envelope))], fair: None });
+                    steps.push(Step {
+                        to: &next,
+                        moves: &[Move::Lose(Rc::clone(&loss.envelope))],
+                        fair: None,
+                    });
                 }
             }
         }
@@ -335,7 +342,7 @@ impl<'s> Stepper<'s> {
             let losses = self.losses_at(&from, sender);
             let first = losses.iter().find(|loss| *loss.envelope == delivered);
             let Some(first) = first.filter(|loss| loss.has_later_copy) else { break };
-            from[self.network_word(sender)] = first.word;
+            self.lose(&mut from, sender, first);
             self.moves.push(Move::Lose(Rc::clone(&first.envelope)));
             self.take((&from, &mut words.to_vec()), step, None, steps)?;
         }
@@ -488,7 +495,7 @@ impl<'s> Stepper<'s> {
             if let Some(loss) = self.losses_at(&at, node).iter().rfind(is_it)
                 && (!was_sent || self.engine.space.links.consume())
             {
-                at[self.network_word(node)] = loss.word;
+                self.lose(&mut at, node, loss);
             }
             if let Some((from, event)) = cause.filter(|_| !self.engine.settings.monitors.is_empty()) {
                 let seen = self.sending((from, after), (node, event), number, crash)?;
@@ -544,24 +551,31 @@ impl<'s> Stepper<'s> {
         }
         let state = self.engine.space.to_state(ids, self.start, &[]);
         let in_flight: Vec<Sent> = state.in_flight(node).cloned().collect();
-        let lose = |(place, (to, message)): (usize, &Sent)| {
-            let mut sent = vec![Vec::new(); state.locals.len()];
-            sent[node] = [&in_flight[..place], &in_flight[place + 1..]].concat();
-            let after = self.engine.space.intern(&state.assemble(state.locals.clone(), sent, &[]));
-            Loss {
-                envelope: Rc::new(Envelope {
-                    from: state.addresses[node],
-                    to: *to,
-                    message: message.clone(),
-                }),
-                word: after.expect("these nodes were encoded before")[word],
-                has_later_copy: state.links().may_drop_unseen(&in_flight, place),
-            }
+        let lose = |(place, (to, message)): (usize, &Sent)| Loss {
+            envelope: Rc::new(Envelope { from: state.addresses[node], to: *to, message: message.clone() }),
+            place,
+            word: Cell::new(None),
+            has_later_copy: state.links().may_drop_unseen(&in_flight, place),
         };
         let losses: Rc<[Loss]> = in_flight.iter().enumerate().map(lose).collect();
         self.bytes += 80 + 100 * losses.len();
         self.losses.insert((node, ids[word]), Rc::clone(&losses));
         losses
+    }
+
+    /// Removes one of its [losses](Self::losses_at) from a node's messages.
+    fn lose(&mut self, ids: &mut [ComponentId], node: usize, loss: &Loss) {
+        let word = self.network_word(node);
+        ids[word] = loss.word.get().unwrap_or_else(|| {
+            let state = self.engine.space.to_state(ids, self.start, &[]);
+            let mut sent = vec![Vec::new(); state.locals.len()];
+            sent[node].extend(state.in_flight(node).cloned());
+            sent[node].remove(loss.place);
+
+            let after = self.engine.space.intern(&state.assemble(state.locals.clone(), sent, &[]));
+            after.expect("these nodes were encoded before")[word]
+        });
+        loss.word.set(Some(ids[word]));
     }
 
     pub(super) fn local(&self, ids: &[ComponentId], node: usize) -> &Local {

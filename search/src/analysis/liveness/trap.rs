@@ -1,13 +1,13 @@
 //! Decides whether the goal can be reached from every state, and if not, finds the event that lost it.
 
 use framework::order;
-use framework::testing::Predicate;
+use framework::testing::{Outcome, Predicate};
 
 use super::components::Components;
 use super::confirm::Confirmer;
 use super::deadlock::Movement;
 use super::graph::{Edge, Graph, Status};
-use super::healed;
+use super::{blame, healed};
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::storage::visited::mix;
@@ -65,6 +65,14 @@ pub struct Trap {
     pub goal_states: u64,
     /// Whether every state was visited, so that the numbers apply to the whole system.
     pub exhausted: bool,
+}
+
+/// The explanation of a [`Trap`].
+pub(super) struct TrapDetails {
+    /// Remarks on the way there.
+    pub(super) remarks: Vec<String>,
+    /// The goal's outcome in the trap, which blames the fields that keep it false.
+    pub(super) outcome: Outcome,
 }
 
 /// The outcome of runs with a healed network, from states at which the search had to stop.
@@ -159,13 +167,13 @@ impl Graph<'_> {
     }
 
     /// Decides whether a goal is reachable from every state, given the states in which it holds, and extends those as
-    /// [`traps`](Self::traps) does. Also returns remarks on the way into a trap.
+    /// [`traps`](Self::traps) does.
     pub(super) fn can_finish(
         &mut self,
         starts: &[State],
         goal: &Predicate,
         finishes: &mut [bool],
-    ) -> (FinishAnswer, Vec<String>) {
+    ) -> (FinishAnswer, Option<TrapDetails>) {
         let goal_states = self.count(self.states().filter(|state| finishes[*state as usize]));
         let mut hidden: Vec<u32> = self.states().filter(|state| self.is_hidden(*state)).collect();
         let traps = self.traps(finishes);
@@ -176,18 +184,20 @@ impl Graph<'_> {
             let (trace, remarks, state) = self.way_into(starts, first);
             let trap =
                 Trap { state, trace, traps: self.count(traps.into_iter()), at_rest, goal_states, exhausted };
-            return (FinishAnswer::Trap(Box::new(trap)), remarks);
+            let outcome = self.outcome(first, &|view| goal.explained(view), Vec::new());
+            let outcome = blame::with_fields(outcome, goal, self.space(), self.ids(first));
+            return (FinishAnswer::Trap(Box::new(trap)), Some(TrapDetails { remarks, outcome }));
         }
         let unknown = self.count(hidden.iter().copied().filter(|state| !finishes[*state as usize]));
         let reason = match self.verdict {
             Verdict::Exhausted if unknown == 0 => {
-                return (FinishAnswer::Always { goal_states }, Vec::new());
+                return (FinishAnswer::Always { goal_states }, None);
             }
             Verdict::Exhausted => format!(
                 "prunes hide the successors of {unknown} states, so it is unknown whether these reach the goal"
             ),
             Verdict::BudgetSpent(Budget::Memory) => {
-                return (FinishAnswer::preempted(&self.verdict), Vec::new());
+                return (FinishAnswer::preempted(&self.verdict), None);
             }
             _ => format!(
                 "the search was not complete: the successors of {} of its states are unknown",
@@ -200,6 +210,6 @@ impl Graph<'_> {
         let samples: Vec<State> =
             hidden.iter().take(SAMPLES).map(|state| self.way_to(starts, *state).2).collect();
         let probe = healed::probe(&samples, self.stepper.engine.settings, goal, RUN_EVENTS);
-        (FinishAnswer::NotDecided { reason, probe: Some(probe) }, Vec::new())
+        (FinishAnswer::NotDecided { reason, probe: Some(probe) }, None)
     }
 }

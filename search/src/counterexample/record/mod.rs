@@ -472,7 +472,7 @@ fn to_truth(outcome: &Outcome) -> Truth {
     Truth { holds: Some(outcome.is_ok()), reason: outcome.reason().to_owned(), blame: blame(outcome) }
 }
 
-fn blame(outcome: &Outcome) -> Vec<BlamedField> {
+pub(crate) fn blame(outcome: &Outcome) -> Vec<BlamedField> {
     let blame = outcome.blame().iter();
     blame.map(|b| BlamedField { node: b.node.to_string(), field: b.field.clone() }).collect()
 }

@@ -108,6 +108,8 @@ impl Query {
         progress.ledger.open_goals(&query);
         if own.is_some() {
             progress.ledger.open_properties(&query, false);
+        } else {
+            progress.ledger.open_liveness(&query, false, true);
         }
 
         // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.

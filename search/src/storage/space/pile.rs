@@ -20,6 +20,10 @@ const ENDLESS_BYTES: usize = 256 << 20;
 /// The states after which a search without a limit of the user's gives up on [endless](Pile::is_endless) queues.
 pub(crate) const ENDLESS_STATES: u64 = 100_000;
 
+/// The copies of a message from which the search for liveness does so sooner. A FIFO link can deliver any of them, so its steps grow with the
+/// square of their number.
+const LONG_COPIES: usize = 200;
+
 /// The most components through which a cycle of timers is followed.
 const CYCLE_MAX: usize = 64;
 
@@ -64,6 +68,10 @@ impl Pile {
     pub(crate) fn grows_endlessly(&mut self, space: &Space) -> bool {
         let before = std::mem::replace(self, Self::of_outboxes(space));
         self.copies > before.copies && self.copies >= ENDLESS_COPIES && space.outbox_bytes() >= ENDLESS_BYTES
+    }
+
+    pub(crate) fn is_long(&self) -> bool {
+        self.copies >= LONG_COPIES
     }
 
     /// Returns whether it is large, and its sender can continue to send forever without receiving anything.

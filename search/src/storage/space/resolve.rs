@@ -22,7 +22,7 @@ const FIRST_CALLS: u64 = 8;
 
 /// A search makes at least so many copies of what a step sends. Each message takes this many bytes besides its content.
 const COPIES_OF_SENDS: u64 = 8;
-const MESSAGE_BYTES: u64 = 200;
+const MESSAGE_BYTES: u64 = 400;
 
 /// The size up to which sends are not worth a look at the memory.
 const SMALL_SENDS: u64 = 8 << 20;
@@ -509,12 +509,12 @@ fn size_of_sends(effect: &Effect) -> u64 {
 fn oversized(effect: &Effect) -> Option<String> {
     let Effect::Change { sent, .. } = effect else { return None };
     let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
-    let available = supervisor::default_limit();
+    let available = supervisor::limit_of_process();
 
     (size * COPIES_OF_SENDS > available).then(|| {
         let messages = counted(sent.len() as u64, "message");
         format!(
-            "it sends {messages} of about {}, too much for a search that may use {}",
+            "it sends {messages} of about {}, too much for a process that may use {}",
             bytes(size),
             bytes(available)
         )

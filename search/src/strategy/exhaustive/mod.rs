@@ -384,7 +384,8 @@ impl Exhaustive<'_> {
         let has_fallback = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
         // A prune or an assumption may bound the queues.
         let has_cut = bfs.engine.pruned.iter().any(|states| *states > 0);
-        if has_fallback && !has_cut && bfs.states >= ENDLESS_STATES && pile.is_endless(space) {
+        let is_large = bfs.states >= ENDLESS_STATES || fills_memory;
+        if has_fallback && !has_cut && is_large && pile.is_endless(space) {
             return Some(Interruption::Spent(Budget::States));
         }
         (self.is_auto && fills_memory).then_some(Interruption::Spent(Budget::Memory))

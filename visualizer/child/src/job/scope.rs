@@ -281,7 +281,11 @@ impl<'a> Scope<'a> {
             unchecked.push(format!("clock drift beyond {drift}"));
         }
 
-        for obligation in self.own().filter(|it| it.status != Status::LeftOut) {
+        let is_listed = |it: &Obligation| {
+            it.status == Status::LeftOut
+                || self.report.omissions.contains(&Omission::Unchecked(it.name.clone()))
+        };
+        for obligation in self.own().filter(|it| !is_listed(it)) {
             match obligation.kind {
                 Kind::Goal if obligation.status != Status::Reached => {
                     unchecked.push(format!("whether `{}` is reached", obligation.name));

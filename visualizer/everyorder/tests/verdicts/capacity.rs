@@ -367,6 +367,16 @@ fn a_livelock_behind_endless_queues_is_found_although_the_search_stops_early() {
 }
 
 #[test]
+fn a_heartbeat_on_a_fifo_link_ends_the_search_early() {
+    let caller = Caller { script: vec![vec![(RECEIVER, 0)]], cycles: false, ticks: 0, is_done: false };
+    let model = Model::new().node(SENDER, caller).node(RECEIVER, Callee::default()).links(Links::Fifo);
+    concludes(Failed, Check::new(model.clone().eventually_always(is_done())).default_states(5_000));
+
+    let report = concludes(Undecided, Check::new(model.eventually_always(is_done().not())));
+    assert!(report.contains("queues grow without end") && report.contains("capacity"), "{report}");
+}
+
+#[test]
 fn a_trap_behind_endless_queues_is_found_although_the_search_stops_early() {
     let model = endless(1).goal(is_done().not());
     concludes(Trapped, Check::new(model).default_states(500_000).can_finish());

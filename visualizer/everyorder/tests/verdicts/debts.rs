@@ -111,6 +111,20 @@ fn a_duplicate_is_no_retry() {
 }
 
 #[test]
+fn walks_leave_no_deadlock_to_a_duplicate() {
+    let check = Check::new(visit(Retry::Never, false)).deadlock().max_states(200).accept_bound();
+    for check in [check.clone().auto(), check.clone().random(1), check.guided(1)] {
+        concludes(Failed, check);
+    }
+}
+
+#[test]
+fn a_trap_names_the_field_that_keeps_the_goal_false() {
+    let report = concludes(Trapped, Check::new(visit(Retry::Never, false)).can_finish());
+    assert!(report.contains("at the end, door.is_open is false"), "{report}");
+}
+
+#[test]
 fn a_retry_is_owed_even_if_it_changes_nothing() {
     for check in checks(&visit(Retry::OnTimeout, false)) {
         concludes(Passed, check.lose(2).strict());

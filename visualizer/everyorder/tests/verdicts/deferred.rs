@@ -1,6 +1,8 @@
 //! Liveness has a search of its own, whatever the options of the main search.
 
-use everyorder::search::{Conclusion, Omission, Status};
+use everyorder::search::{
+    Conclusion, Liveness, Omission, Query, QueryError, Settings, Status, Strategy, Unsearched,
+};
 use everyorder::testing::Healing;
 use everyorder::{Action, Address, Check, Context, Guidance, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
@@ -115,6 +117,36 @@ fn a_check_that_decides_none_of_its_properties_does_not_pass() {
         assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
         assert!(report.to_string().lines().next().unwrap().contains("has decided no property"), "{report}");
     }
+}
+
+#[test]
+fn an_accepted_bound_proves_no_liveness_property() {
+    let model = chatty(30, 3).invariant(below(4)).eventually_always(below(4));
+    let check = Check::new(model).max_states(2_000).accept_bound();
+    let report = check.clone().run();
+    assert!(report.is_ok() && report.to_string().contains("LIVENESS IS NOT PROVED"), "{report}");
+    assert_eq!(check.strict().run().conclusion(), Conclusion::Vacuous);
+
+    let alone = Check::new(chatty(30, 3).eventually_always(below(4))).max_states(2_000).accept_bound().run();
+    assert_eq!(alone.conclusion(), Conclusion::Undecided, "{alone}");
+    assert!(alone.to_string().contains("has decided no property"), "{alone}");
+}
+
+#[test]
+fn generated_systems_alone_decide_no_liveness_property() {
+    let mut query = Query::new(Settings::default().max_states(40_000));
+    query.strategy = Strategy::Auto;
+    query.liveness.push(Liveness::Eventually(Predicate::never()));
+
+    let report = query.run_drawn::<QueryError>(None, &mut |turn, adapt| {
+        if turn.system > 0 {
+            return Err(Unsearched::Absent);
+        }
+        let mut query = query.clone();
+        adapt(&mut query);
+        query.run(chatty(1, 1).system()).map_err(Unsearched::Error)
+    });
+    assert_eq!(report.unwrap().conclusion, Conclusion::Undecided);
 }
 
 #[test]

@@ -82,3 +82,63 @@ fn dives_follow_every_strategy() {
         assert!(text.contains("at the end, server1.laps is 5") && !text.contains("guess"), "{text}");
     }
 }
+
+/// Tosses a coin at each tick, and stops for good only after one sequence of results.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Gambler {
+    /// The last results, after a leading 1.
+    tosses: u32,
+    ruin: u32,
+}
+
+impl Node for Gambler {
+    type Message = ();
+    type Timer = ();
+    const CHOOSES: bool = true;
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        if self.tosses != self.ruin {
+            ctx.set_timer((), Duration::from_millis(10));
+        }
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<(), ()>) {
+        self.tosses = 2 * self.tosses + ctx.choose([0, 1]);
+        if self.tosses >= 512 {
+            self.tosses = 256 + self.tosses % 256;
+        }
+        if self.tosses == self.ruin && ctx.address() == Address::server(1) {
+            ctx.send(LEDGER, ());
+        }
+        self.init(ctx);
+    }
+}
+
+const LEDGER: Address = Address::named("ledger");
+
+/// Flips with each message.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Ledger(bool);
+
+impl Node for Ledger {
+    type Message = ();
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+        self.0 = !self.0;
+    }
+}
+
+#[test]
+fn a_deadlock_that_dives_miss_is_found_within_the_limit() {
+    let mut model = Model::new().node(LEDGER, Ledger(false)).ends_when(Predicate::never());
+    for (number, ruin) in [(1, 0b1101), (2, 0b1_1011), (3, 0b1010)] {
+        model = model.node(Address::server(number), Gambler { tosses: 1, ruin });
+    }
+
+    let check = Check::new(model).deadlock().max_states(600_000).accept_bound();
+    let report = concludes(Failed, check);
+    assert!(report.contains("a duplicate of"), "{report}");
+}

@@ -22,6 +22,7 @@ mod inits;
 mod losses;
 mod obligations;
 mod open_choices;
+mod oversized;
 mod pauses;
 mod portfolio;
 mod proofs;
