@@ -264,6 +264,7 @@ impl<'a> Scope<'a> {
                 Omission::Healing(_) => unchecked.push("recovery after faults".to_owned()),
                 Omission::LostMessages(name) => unchecked.push(format!("`{name}` after message loss")),
                 // The extent, an obligation or a warning stands for these.
+                Omission::Unchecked(name) if self.is_open_at_bound(name) => {}
                 Omission::Sampled
                 | Omission::States(_)
                 | Omission::Depth(_)
@@ -281,11 +282,7 @@ impl<'a> Scope<'a> {
             unchecked.push(format!("clock drift beyond {drift}"));
         }
 
-        let is_listed = |it: &Obligation| {
-            it.status == Status::LeftOut
-                || self.report.omissions.contains(&Omission::Unchecked(it.name.clone()))
-        };
-        for obligation in self.own().filter(|it| !is_listed(it)) {
+        for obligation in self.own().filter(|it| it.status != Status::LeftOut) {
             match obligation.kind {
                 Kind::Goal if obligation.status != Status::Reached => {
                     unchecked.push(format!("whether `{}` is reached", obligation.name));
@@ -298,6 +295,12 @@ impl<'a> Scope<'a> {
             }
         }
         unchecked
+    }
+
+    /// Returns whether an accepted bound has cut the search for the property with this name.
+    fn is_open_at_bound(&self, name: &str) -> bool {
+        let mut named = self.own().filter(|it| it.name == name);
+        named.any(|it| matches!(it.status, Status::UpToStates { .. } | Status::UpToDepth { .. }))
     }
 
     fn beyond_extent(&self) -> Option<&'static str> {
