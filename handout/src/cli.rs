@@ -159,7 +159,7 @@ struct Bugs {
     /// Only the N bugs that the matrices in `--out` lack, or that ran longest ago
     #[arg(long, value_name = "N", requires = "out", conflicts_with = "sample")]
     oldest: Option<usize>,
-    /// Instead of the matrix, check that failures name an event in which the changed function ran
+    /// Instead of the matrix, check that each failure names the earliest breach of a rule, and that the changed function ran in it
     #[arg(long, conflicts_with_all = ["out", "jobs", "fresh"])]
     locate: bool,
     /// Instead of the matrix, measure the CPU time to find each bug in generated systems, for BFS, random and guided search

@@ -19,7 +19,7 @@ pub(crate) struct Place {
     pub(crate) scratch: PathBuf,
     /// The workspace.
     pub(crate) work: PathBuf,
-    target: PathBuf,
+    pub(crate) target: PathBuf,
 }
 
 impl Place {

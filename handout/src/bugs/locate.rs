@@ -1,29 +1,33 @@
-//! Measures over seeded bugs whether failures name the first wrong event, and whether the faulty function ran in the named one.
+//! Measures the blame on seeded bugs: whether the faulty function ran in the event that each failing test names.
 //!
-//! The first wrong event is the first at which the reference, given the same events, does something else.
+//! A seeded bug is the only mistake in its solution, so every breach of a rule is its doing. A breach before the "first wrong step"
+//! therefore shows that the lab takes a rule for unrelated to a failure which it can cause.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow};
-use format::{Judgement, Kind};
+use format::{Judgement, Kind, Selection};
 use serde::Deserialize;
 use syn::visit::Visit;
 
 use crate::bugs::Bug;
 use crate::cargo::{self, Cargo};
-use crate::console::say;
+use crate::console::{count, say};
 use crate::manifest::{self, Suite};
 use crate::place::{Place, is_built};
+use crate::reference::solved;
 use crate::results::Record;
 use crate::tree::Tree;
 use crate::{generate, suite};
 
-/// The share of bugs whose patched function must have run in the named event, in percent.
-const TARGET: usize = 85;
+/// The share of violations whose named event must have run the patched function, in percent.
+const TARGET: usize = 95;
+/// The number of bugs from which the target applies. One bug can fail most tests of a suite, and so outweigh a few others.
+const BUGS_MIN: usize = 20;
 /// The greatest distance of a ranked line from the patch.
 const NEAR: usize = 2;
 
@@ -32,6 +36,7 @@ const NEAR: usize = 2;
 struct Answer {
     /// The event that the failure names.
     event: Option<usize>,
+    /// The first event in which the reference does something else.
     first_difference: Option<usize>,
     /// The first line that each function ran in the named event.
     functions: Vec<Site>,
@@ -45,91 +50,149 @@ struct Site {
     line: usize,
 }
 
-/// The measurement of one bug.
-struct Located {
-    is_safety: bool,
-    /// Whether the named event is the first wrong one; `None` if the reference does the same in all events.
-    event: Option<bool>,
-    function: bool,
-    line: bool,
+/// The breaches of rules that a trace records.
+#[derive(Deserialize)]
+struct Breaches {
+    wrong: Option<Breach>,
+    #[serde(default)]
+    also: Vec<Breach>,
 }
 
-/// Runs the bugs one by one, and prints a line for each. True if they reach the target.
+#[derive(Deserialize)]
+struct Breach {
+    event: usize,
+    rule: String,
+}
+
+impl Breaches {
+    /// A breach before the first wrong step. If no step is named, that is any breach.
+    fn passed_over(&self) -> Option<&Breach> {
+        self.also.iter().find(|other| self.wrong.as_ref().is_none_or(|wrong| other.event < wrong.event))
+    }
+}
+
+/// The measurement of one failing trace.
+struct Located {
+    is_violation: bool,
+    /// Whether the reference first differs in the named event; `None` if it does the same in all events.
+    is_first_difference: Option<bool>,
+    has_function: bool,
+    has_line: bool,
+    has_earlier_breach: bool,
+}
+
+/// A workspace with one bug in it.
+struct Seeded<'a> {
+    bug: &'a Bug,
+    place: &'a Place,
+    reference: &'a Tree,
+    tree: Tree,
+    /// The program `lab`, and the bug's suite on the reference.
+    lab: &'a Path,
+    reference_suite: &'a Path,
+}
+
+/// Runs the bugs one by one, and prints a line for each failing trace. True if they reach the target.
 pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
-    let reference = generate::read_source(root)?;
-    let (suites, place) = (manifest::suites(&reference)?, Place::of_job(root, 0)?);
+    let reference = solved(&generate::build(root, &Selection::default())?)?;
+    let suites = manifest::suites(&reference)?;
+    let place = Place::of_job(root, 0)?;
     let lab = build(&Cargo::new(root), "--bin", "lab")?;
-    let (mut references, mut all) = (BTreeMap::new(), Vec::new());
+
+    let mut reference_suites = BTreeSet::new();
+    let mut all = Vec::new();
     for bug in bugs {
         let suite = suites.iter().find(|suite| suite.name == bug.part);
         let suite = suite.with_context(|| format!("{}: unknown suite `{}`", bug.name, bug.part))?;
-        if !references.contains_key(&bug.part) {
+        let reference_suite = &place.scratch.join(format!("reference-{}", suite.name));
+        if reference_suites.insert(&suite.name) {
             reference.sync(&place.work, &is_built)?;
-            let copy = place.scratch.join(format!("reference-{}", suite.name));
-            fs::copy(build(&place.cargo(), "--test", &suite.name)?, &copy)?;
-            references.insert(&bug.part, copy);
+            fs::copy(build(&place.cargo(), "--test", &suite.name)?, reference_suite)?;
         }
+
         let mut tree = reference.clone();
         bug.patch.apply(&mut tree).with_context(|| bug.name.clone())?;
         tree.sync(&place.work, &is_built)?;
+        let seeded = Seeded { bug, place: &place, reference: &reference, tree, lab: &lab, reference_suite };
+
         let out = root.join("target/handout-bugs/located").join(&bug.lab).join(&bug.name);
-        let mut read = None;
-        for (record, trace) in in_reading_order(bug, named, &place, suite, &out)? {
-            let mut locate = Command::new(&lab);
-            locate
-                .arg("locate")
-                .arg(trace)
-                .args(["--json", "--against"])
-                .arg(&references[&bug.part])
-                .current_dir(&place.work);
-            let output = locate
-                .env("CARGO_TARGET_DIR", place.scratch.join("target-0"))
-                .stdin(Stdio::null())
-                .output()?;
-            // A suite begins with an error that points at code, if it has one.
-            if output.status.success() {
-                read = Some((record, output));
-                break;
-            }
-            read.get_or_insert((record, output));
-        }
-        let Some((record, output)) = read else {
+        let failures = seeded.failures(suite, named, &out)?;
+        if failures.is_empty() {
             say(format!("{}: no search or run fails with a trace", bug.name));
-            continue;
+        }
+        for (record, trace) in failures {
+            all.push(
+                seeded.locate(&record, &trace).with_context(|| format!("{}: {}", bug.name, record.test))?,
+            );
+        }
+    }
+    Ok(summarize(&all, bugs.len()))
+}
+
+impl Seeded<'_> {
+    /// Runs the suite, or only the tests that the bug names. Returns the failures with their traces.
+    fn failures(&self, suite: &Suite, named: bool, out: &Path) -> Result<Vec<(Record, PathBuf)>> {
+        let program =
+            build(&self.place.cargo(), "--test", &suite.name).with_context(|| self.bug.name.clone())?;
+        fs::create_dir_all(out)?;
+        let only = Vec::from_iter(self.bug.expected.iter().filter(|_| named).map(|kill| kill.test.clone()));
+        let records =
+            suite::run_program(self.place, suite, &program, &only, out, &[("TESTKIT_LINES", "off")])?;
+
+        let failures = records
+            .into_iter()
+            .filter(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
+        Ok(failures.filter_map(|record| Some((record.clone(), out.join(record.trace?)))).collect())
+    }
+
+    /// Measures one failure, and prints its line.
+    fn locate(&self, record: &Record, trace: &Path) -> Result<Located> {
+        let breaches: Breaches =
+            serde_json::from_slice(&fs::read(trace)?).context("cannot read the trace")?;
+        let output = Command::new(self.lab)
+            .arg("locate")
+            .arg(trace)
+            .args(["--json", "--against"])
+            .arg(self.reference_suite)
+            .current_dir(&self.place.work)
+            .env("CARGO_TARGET_DIR", &self.place.target)
+            .stdin(Stdio::null())
+            .output()?;
+        let answer: Answer = if output.status.success() {
+            serde_json::from_slice(&output.stdout).context("cannot read the answer of `lab locate`")?
+        } else {
+            Answer::default()
         };
 
-        let mut answer = Answer::default();
-        if output.status.success() {
-            fs::write(out.join("located.json"), &output.stdout)?;
-            answer =
-                serde_json::from_slice(&output.stdout).context("cannot read the answer of `lab locate`")?;
-        }
         let located = Located {
-            is_safety: record.cause.as_deref() == Some("violated"),
-            event: answer.first_difference.map(|wrong| answer.event == Some(wrong)),
-            function: ran_patch(&answer.functions, bug, &reference, &tree)?,
-            line: is_near(&answer.places, bug, &reference, &tree)?,
+            is_violation: record.cause.as_deref() == Some("violated"),
+            is_first_difference: answer.first_difference.map(|wrong| answer.event == Some(wrong)),
+            has_function: ran_patch(&answer.functions, self.bug, self.reference, &self.tree)?,
+            has_line: is_near(&answer.places, self.bug, self.reference, &self.tree)?,
+            has_earlier_breach: breaches.passed_over().is_some(),
         };
 
         let number = |event: Option<usize>| event.map_or("none".to_owned(), |event| event.to_string());
-        say(format!(
-            "{}: {}, {}: named event {}, first wrong event {}; function {}; line {}{}",
-            bug.name,
-            record.test,
-            record.cause.as_deref().unwrap_or_default(),
-            number(answer.event),
-            number(answer.first_difference),
-            if located.function { "ran" } else { "DID NOT RUN" },
-            if located.line { "found" } else { "NOT FOUND" },
-            String::from_utf8_lossy(&output.stderr)
-                .lines()
-                .last()
-                .map(|why| format!(" ({why})"))
-                .unwrap_or_default(),
-        ));
-        all.push(located);
+        let mut parts = vec![
+            format!(
+                "named event {}, first difference {}",
+                number(answer.event),
+                number(answer.first_difference)
+            ),
+            format!("function {}", if located.has_function { "ran" } else { "DID NOT RUN" }),
+            format!("line {}", if located.has_line { "found" } else { "not found" }),
+        ];
+        parts.extend(breaches.wrong.iter().map(|wrong| format!("rule `{}`", wrong.rule)));
+        if let Some(Breach { event, rule }) = breaches.passed_over() {
+            parts.push(format!("PASSED OVER `{rule}` in event {event}"));
+        }
+        if !output.status.success() {
+            parts.extend(String::from_utf8_lossy(&output.stderr).lines().last().map(str::to_owned));
+        }
+        let cause = record.cause.as_deref().unwrap_or_default();
+        say(format!("{}: {}, {cause}: {}", self.bug.name, record.test, parts.join("; ")));
+        Ok(located)
     }
-    Ok(summarize(&all))
 }
 
 /// Builds a target without naming its package, as `cargo lab` does, so that both share the engine.
@@ -137,34 +200,6 @@ fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
     let built = cargo.run(&["build", kind, name, cargo::MESSAGES])?;
     let program = cargo::program(&built.stdout, name);
     program.ok_or_else(|| anyhow!("`{name}` does not compile:\n{}", built.stderr_tail(20)))
-}
-
-/// Runs the suite. Returns its failures with their traces: those with a wrong step first, then violations, then short ones.
-fn in_reading_order(
-    bug: &Bug,
-    named: bool,
-    place: &Place,
-    suite: &Suite,
-    out: &Path,
-) -> Result<Vec<(Record, PathBuf)>> {
-    let program = build(&place.cargo(), "--test", &suite.name).with_context(|| bug.name.clone())?;
-    fs::create_dir_all(out)?;
-    let only: Vec<String> = bug.expected.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
-    let records = suite::run_program(place, suite, &program, &only, out, &[("TESTKIT_LINES", "off")])?;
-    let failures = records
-        .into_iter()
-        .filter(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
-    let mut traced: Vec<_> =
-        failures.filter_map(|record| Some((record.clone(), out.join(record.trace?)))).collect();
-    let has_wrong_step = |trace: &Path| {
-        let json =
-            fs::read(trace).ok().and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok());
-        json.is_some_and(|json| json["wrong"].is_object())
-    };
-    traced.sort_by_cached_key(|(record, trace)| {
-        (!has_wrong_step(trace), record.cause.as_deref() != Some("violated"), record.steps, record.number)
-    });
-    Ok(traced)
 }
 
 /// Whether one of the ranked lines is near the patch.
@@ -237,31 +272,48 @@ fn near_changes(old: &str, new: &str, distance: usize) -> BTreeSet<usize> {
     near
 }
 
-/// Prints the totals, and returns whether the target is reached.
-fn summarize(all: &[Located]) -> bool {
-    for (is_safety, kind) in [(true, "safety"), (false, "other")] {
-        let count =
-            |is: fn(&Located) -> bool| all.iter().filter(|bug| bug.is_safety == is_safety && is(bug)).count();
+/// Prints the totals. Returns whether no breach was passed over, and the target is reached.
+fn summarize(all: &[Located], bugs: usize) -> bool {
+    let (violations, others): (Vec<_>, Vec<_>) = all.iter().partition(|it| it.is_violation);
+    for (traces, noun) in [(&violations, "violation"), (&others, "other failure")] {
+        let number = |is: fn(&Located) -> bool| traces.iter().filter(|it| is(it)).count();
         say(format!(
-            "{} {kind} bugs: the function ran in {}, the event is the first wrong one in {} of {}, and a ranked line is near in {}",
-            count(|_| true),
-            count(|bug| bug.function),
-            count(|bug| bug.event == Some(true)),
-            count(|bug| bug.event.is_some()),
-            count(|bug| bug.line),
+            "{}: the function ran in {}, the event is the first difference in {} of {}, and a ranked line is near in {}",
+            count(traces.len(), noun),
+            number(|it| it.has_function),
+            number(|it| it.is_first_difference == Some(true)),
+            number(|it| it.is_first_difference.is_some()),
+            number(|it| it.has_line),
         ));
     }
-    let ran = all.iter().filter(|bug| bug.function).count();
+
+    let passed_over = all.iter().filter(|it| it.has_earlier_breach).count();
     say(format!(
-        "the patched function ran in the named event for {ran} of {}; the target is {TARGET} %",
-        all.len()
+        "a breach comes before the first wrong step in {}; the target is none",
+        count(passed_over, "trace")
     ));
-    ran * 100 >= all.len() * TARGET
+    say(format!("of {BUGS_MIN} bugs or more, the function must run in {TARGET} % of the violations"));
+
+    let ran = violations.iter().filter(|it| it.has_function).count();
+    passed_over == 0 && (bugs < BUGS_MIN || ran * 100 >= violations.len() * TARGET)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_breach_is_passed_over_if_it_precedes_the_wrong_step_or_none_is_named() {
+        let passed_over = |json: &str| {
+            let breaches: Breaches = serde_json::from_str(json).unwrap();
+            breaches.passed_over().map(|breach| breach.event)
+        };
+        let also = r#""also": [{"event": 29, "rule": "a"}]"#;
+        assert_eq!(passed_over(&format!(r#"{{"wrong": {{"event": 46, "rule": "b"}}, {also}}}"#)), Some(29));
+        assert_eq!(passed_over(&format!(r#"{{"wrong": {{"event": 20, "rule": "b"}}, {also}}}"#)), None);
+        assert_eq!(passed_over(&format!(r#"{{"wrong": null, {also}}}"#)), Some(29));
+        assert_eq!(passed_over("{}"), None);
+    }
 
     #[test]
     fn a_function_has_the_patch_if_one_of_its_lines_changed() {
