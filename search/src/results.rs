@@ -6,6 +6,7 @@ use std::fmt;
 use std::time::Duration;
 
 pub use framework::testing::HandlerFault;
+use framework::testing::predicate::Unmet;
 use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
 
@@ -150,25 +151,29 @@ impl Verdict {
     }
 }
 
+/// The reason of a [`Verdict::Livelock`].
+pub(crate) fn why_never(outcome: &Outcome, round: usize) -> String {
+    let cycle = match round {
+        0 => return outcome.reason().to_owned(),
+        1 => "the last event repeats forever".to_owned(),
+        _ => format!("the last {round} events repeat forever"),
+    };
+    if outcome.reason().is_empty() { cycle } else { format!("{cycle}, and {}", outcome.reason()) }
+}
+
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Exhausted => f.write_str("exhausted: every reachable state was visited"),
             Self::GoalFound { goal } => write!(f, "goal found: {goal}"),
-            Self::Violated { invariant, outcome } => {
-                write!(f, "violated: {invariant}")?;
-                if outcome.reason().is_empty() { Ok(()) } else { write!(f, ": {}", outcome.reason()) }
-            }
+            Self::Violated { invariant, outcome } => Unmet::violated(invariant, outcome.reason()).fmt(f),
             Self::Stuck { outcome } => {
                 f.write_str("deadlock: no event can change the state")?;
                 if outcome.reason().is_empty() { Ok(()) } else { write!(f, "; {}", outcome.reason()) }
             }
-            Self::Livelock { goal, outcome, round: 0 } => {
-                write!(f, "no progress: {goal}: {}", outcome.reason())
-            }
             Self::Livelock { goal, outcome, round } => {
-                write!(f, "livelock: {goal}: not reached while the last {round} events repeat forever")?;
-                if outcome.reason().is_empty() { Ok(()) } else { write!(f, "; {}", outcome.reason()) }
+                let verdict = if *round == 0 { "no progress" } else { "livelock" };
+                Unmet { verdict, expected: goal, but: &why_never(outcome, *round) }.fmt(f)
             }
             Self::HandlerPanicked(fault) => write!(f, "handler panicked: {fault}"),
             Self::HandlerHung(fault) => write!(f, "handler hung: {fault}"),

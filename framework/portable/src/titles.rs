@@ -3,6 +3,7 @@
 //! Those names are identifiers: traces, results and users' tests contain them. So files and JSON keep them, and text for people has the
 //! titles. Any other name is its own title. Code that may see a user's names asks `trace::titles::Names` instead.
 
+mod formulas;
 mod table;
 
 use std::borrow::Cow;
@@ -28,9 +29,10 @@ pub fn means(given: &str, name: &str) -> bool {
     given == name || given == title(name)
 }
 
-/// Returns a sentence with titles for the names in it: those in backticks, between colons as in `violated: NAME: reason`, and in formulas.
+/// Returns a sentence with titles for the names in it: those in backticks, after a colon as in `expected: NAME; but: reason`, and in
+/// formulas, which it puts into words.
 pub fn with_titles(sentence: &str) -> String {
-    between(&["`", ": ", "(", ")", " ∧ ", " ∨ ", " → "], sentence)
+    formulas::in_words(&between(&["`", ": ", "; ", "(", ")", " ∧ ", " ∨ ", " → "], sentence))
 }
 
 fn between(separators: &[&str], text: &str) -> String {
@@ -49,20 +51,37 @@ struct Index {
     patterns: Vec<Pattern>,
 }
 
-/// A row whose name has a `{}` between `start` and `end`.
+/// A row whose name has one or more `{}`.
 struct Pattern {
-    start: &'static str,
-    end: &'static str,
+    name: &'static str,
     title: &'static str,
+}
+
+impl Pattern {
+    /// The title with the texts that stand for the `{}` of the name, in their order.
+    fn title(&self, name: &str) -> Option<String> {
+        let (start, inner) = self.name.split_once("{}")?;
+        let (inner, end) = inner.rsplit_once("{}").map_or((None, inner), |(inner, end)| (Some(inner), end));
+        let mut rest = name.strip_prefix(start)?.strip_suffix(end)?;
+
+        let mut title = self.title.to_owned();
+        for separator in inner.into_iter().flat_map(|inner| inner.split("{}")) {
+            let (text, after) = rest.split_once(separator)?;
+            title = title.replacen("{}", text, 1);
+            rest = after;
+        }
+        Some(title.replace("{}", rest))
+    }
 }
 
 impl Index {
     fn of(table: &[(&'static str, &'static str)]) -> Self {
         let mut index = Self::default();
         for &(name, title) in table {
-            match name.split_once("{}") {
-                Some((start, end)) => index.patterns.push(Pattern { start, end, title }),
-                None => _ = index.exact.insert(name, title),
+            if name.contains("{}") {
+                index.patterns.push(Pattern { name, title });
+            } else {
+                index.exact.insert(name, title);
             }
         }
         index
@@ -72,13 +91,7 @@ impl Index {
         if let Some(title) = self.exact.get(name) {
             return Cow::Borrowed(title);
         }
-
-        for Pattern { start, end, title } in &self.patterns {
-            if let Some(rest) = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end)) {
-                return Cow::Owned(title.replace("{}", rest));
-            }
-        }
-        Cow::Borrowed(name)
+        self.patterns.iter().find_map(|pattern| pattern.title(name)).map_or(Cow::Borrowed(name), Cow::Owned)
     }
 }
 
@@ -91,6 +104,7 @@ mod tests {
         assert_eq!(title("one vote a term"), "at most one vote per term");
         assert_eq!(title("a log ends after index 3"), "a log is longer than 3 entries");
         assert_eq!(stage_title("server2 wins, perhaps"), "server2 wins (optional)");
+        assert_eq!(title("server1 is in no term after 2"), "the term of server1 does not rise above 2");
         assert_eq!(title("my lamp stands"), "my lamp stands");
     }
 
@@ -104,10 +118,13 @@ mod tests {
     #[test]
     fn only_whole_names_in_a_sentence_are_replaced() {
         assert_eq!(
-            with_titles("violated: one vote a term: not one vote a term, see `learners stay`"),
-            "violated: at most one vote per term: not one vote a term, see `changing the voters keeps the learners`"
+            with_titles("expected: one vote a term; but: not one vote a term, see `learners stay`"),
+            "expected: at most one vote per term; but: not one vote a term, see `changing the voters keeps the learners`"
         );
-        assert_eq!(with_titles("(done ∧ ¬(server3 has all))"), "(done ∧ ¬(server3 has all entries))");
+        assert_eq!(
+            with_titles("(done ∧ ¬(server3 has all))"),
+            "done, and it is false that server3 has all entries"
+        );
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use framework::testing::predicate::Unmet;
 use framework::testing::{HandlerFault, Outcome, SystemError};
 use framework::{Address, Drift};
 
@@ -196,18 +197,14 @@ impl FailureKind {
 impl fmt::Display for FailureKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violated { invariant, outcome, .. } => {
-                write!(f, "`{invariant}` is violated: {}", outcome.reason())
-            }
+            Self::Violated { invariant, outcome, .. } => Unmet::violated(invariant, outcome.reason()).fmt(f),
             Self::HandlerPanicked(fault) => write!(f, "{fault}"),
             Self::HandlerHung(fault) => write!(f, "{fault}"),
             Self::NotSerializable(fault) => write!(f, "{fault}"),
             Self::PredicatePanicked { predicate, panic } => write!(f, "`{predicate}` panicked: {panic}"),
             Self::TimeUp { waited_for, limit, outcome, idle } => {
-                write!(f, "`{waited_for}` did not hold within {limit:?}")?;
-                if outcome.reason() != format!("`{waited_for}` does not hold") {
-                    write!(f, ": {}", outcome.reason())?;
-                }
+                let verdict = &format!("timed out after {}", readable(*limit));
+                Unmet { verdict, expected: waited_for, but: outcome.reason() }.fmt(f)?;
                 if *idle {
                     f.write_str(
                         "; nothing was left to happen: no message was in the network, and no timer was pending",

@@ -1,8 +1,8 @@
 //! Finds the breaches of rules on a path, and chooses the one that has caused its failure.
 //!
-//! Code with several bugs breaks several rules, and the earliest breach often has no part in the failure. So the cause is the earliest
-//! breach of a rule that usually leads to this failure. Nothing after it is judged, since that may be its consequence. Without one, it is
-//! the earliest that can lead there, preferably within the stage that failed.
+//! The cause is the earliest breach, unless the lab knows that its rule does not lead to this failure: code with several bugs breaks several
+//! rules. Nothing after the cause is judged, since that may be its consequence. If no breach is a likely cause, it is the earliest
+//! possible one, preferably within the stage that failed.
 
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;

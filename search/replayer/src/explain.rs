@@ -1,6 +1,6 @@
 //! Applies a lab's explaining rules to a counterexample, or to the states around a missed goal, and finds the first wrong step.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::env;
 
 use framework::testing::predicate::{Rule, Symptom};
@@ -76,9 +76,9 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
     events.truncate(returned);
     let Ok(initial) = State::supervised(&system_of(&trace.start), supervision) else { return };
     let has_layers = file.layers().is_some();
-    let survey = stall_start(file)
-        .filter(|_| has_layers)
-        .and_then(|start| Survey::of(initial.clone(), &events, Stall::Searched(start), supervision));
+    let survey = stall_start(file).filter(|_| has_layers).and_then(|start| {
+        Survey::of(initial.clone(), &events, Stall::Searched(start), &BTreeMap::new(), supervision)
+    });
     let onsets = survey.as_ref().map_or(&[][..], |survey| &survey.onsets);
     let mut breaches = Inquiry { onsets, ..inquiry }.breaches(initial, &events);
 

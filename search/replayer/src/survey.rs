@@ -2,8 +2,12 @@
 //!
 //! It keeps one state at a time, so it reaches the end of a run of which a trace can hold only a part.
 
+mod leaders;
 mod repeats;
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use framework::Address;
 use framework::testing::picture::{Obstacle, Picture};
 use framework::testing::{AnyNode, Event, Value, guard};
 use search::State;
@@ -12,6 +16,7 @@ use supervisor::{Activity, Supervision};
 use trace::file::{Column, Ending};
 use trace::text::fit;
 
+use leaders::Leaders;
 use repeats::Repeats;
 pub use repeats::is_embedded;
 
@@ -50,10 +55,13 @@ struct Standing {
 
 impl Survey {
     /// Follows `events` from an initial state. Returns `None` if they cannot be repeated.
+    ///
+    /// `losses` has for each node the events that sent a message from or to it which was lost.
     pub fn of(
         mut state: State,
         events: &[Event],
         stall: Stall,
+        losses: &BTreeMap<Address, BTreeSet<usize>>,
         supervision: &'static Supervision,
     ) -> Option<Self> {
         if supervision.fate_of(Activity::Predicate, SURVEY).is_some() {
@@ -73,6 +81,8 @@ impl Survey {
         let mut last_change = 0;
         let mut standing = Vec::new();
         let mut repeats = layers.map(|layers| Repeats::new(layers, lasting));
+        // In a search, a timer may fire however soon.
+        let mut leaders = (layers.is_none() && matches!(stall, Stall::Run(_))).then(|| Leaders::new(losses));
         for (number, event) in (1..).zip(events) {
             let sent = state.repeat(event)?;
             let node = state.addresses().iter().position(|address| *address == event.node())?;
@@ -81,6 +91,9 @@ impl Survey {
             let is_shown = [&row, &rows[node]].into_iter().flatten().any(|row| !row.is_empty());
             if is_shown && row != rows[node] {
                 last_change = number;
+            }
+            if let Some(leaders) = leaders.as_mut().filter(|_| last_change == number) {
+                leaders.note(number, event, row.as_deref().unwrap_or_default());
             }
             rows[node] = row;
 
@@ -103,12 +116,14 @@ impl Survey {
         let onsets = Vec::from_iter(standing.iter().map(|it| it.since));
         let repeated =
             repeats.map(|it| it.findings(&state.view(), stall, !standing.is_empty())).unwrap_or_default();
+        let (timeout, of_leaders): (Option<_>, Option<_>) =
+            leaders.and_then(|it| it.finding(lasting)).map(|it| (it.event, it.sentence)).unzip();
         let ending = Ending {
             event: events.len(),
             rows,
             settled: (last_change <= lasting).then_some(last_change),
-            remarks: [sentences(&standing), repeated.sentences].concat(),
-            suspect: repeated.between_groups.or(onsets.first().copied()).or(repeated.of_client),
+            remarks: [Vec::from_iter(of_leaders), sentences(&standing), repeated.sentences].concat(),
+            suspect: timeout.or(repeated.between_groups).or(onsets.first().copied()).or(repeated.of_client),
         };
         Some(Self { ending, onsets })
     }

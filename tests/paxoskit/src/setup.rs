@@ -219,6 +219,5 @@ pub fn agree<D: Design>(
         }
         talk.get(number)?;
     }
-    let agree = storekit::overdue(agree, limit);
-    Ok(talk.run.wait_for(&agree, Duration::from_millis(100)).map(drop)?)
+    Ok(talk.run.wait_longer(limit, &agree, Duration::from_millis(100)).map(drop)?)
 }

@@ -136,8 +136,8 @@ pub fn agree<D: Design>(
         }
         run.ask(client, KvCommand::Get { key: "agree".to_owned() }, LONG)?;
     }
-    let agree = storekit::overdue(agree, Duration::from_secs((run.now() - start).as_secs()));
-    Ok(run.wait_for(&agree, Duration::from_millis(100)).map(|_| ())?)
+    run.wait_longer(run.now() - start, &agree, Duration::from_millis(100))?;
+    Ok(())
 }
 
 /// Waits until one of `servers` leads the others in a term after `after`.
@@ -174,10 +174,10 @@ pub fn undisturbed<N: Node + Inspect>(
         }
         if run.now() >= until {
             // A failure of the run, which shows its events.
-            let reason = format!("none of {} servers did, although nothing disturbed it", servers.len());
+            let reason = "no leader lasted that long, although nothing failed";
             let stays =
-                Predicate::new("a leader stays leader for one second", move |_| Outcome::fails(&reason));
-            run.wait_for(&storekit::overdue(stays, ELECTION), longer_than_any_timer)?;
+                Predicate::new("a leader stays leader for one second", move |_| Outcome::fails(reason));
+            run.wait_longer(ELECTION, &stays, longer_than_any_timer)?;
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Groups the failures of a run by cause, and explains each cause once, from the failure that shows it best.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use format::{Technique, TestRecord};
 use trace::model::line::{Line, Role};
@@ -12,12 +13,12 @@ use crate::diagnosis::{Diagnosis, short_name};
 /// A test that did not pass.
 pub(crate) type Failing<'a> = (&'a TestRecord, &'a Diagnosis);
 
-/// The explanation of each cause: those with a wrong step first, then those that point at code, and among equals the one that loses
+/// The explanation of each cause. Those of tests that need a part which may have been skipped are last. Those with a wrong step are first, then those that point at code, and among equals the one that loses
 /// most points. `has_events` says whether the events of the failures were printed.
 pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> Vec<Line> {
     let mut best = failing.to_vec();
     best.sort_by_key(|failing| rank(*failing));
-    let mut known = std::collections::BTreeSet::new();
+    let mut known = BTreeSet::new();
     best.retain(|(_, diagnosis)| known.insert(&diagnosis.cause));
     let of_cause = |diagnosis: &Diagnosis| -> Vec<&TestRecord> {
         failing
@@ -29,13 +30,19 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     best.sort_by_key(|(record, diagnosis)| {
         let same = of_cause(diagnosis);
         let says_little = (record.steps.is_none(), !diagnosis.explained.has_code, clarity(record).0);
-        ((!diagnosis.is_named).then_some(says_little), Reverse((lost(&same), same.len())))
+        (
+            !diagnosis.needs.is_empty(),
+            (!diagnosis.is_named).then_some(says_little),
+            Reverse((lost(&same), same.len())),
+        )
     });
     let mut lines = Vec::new();
     for (record, diagnosis) in &best {
         lines.extend(explained((record, diagnosis), &of_cause(diagnosis), has_events, width));
     }
-    if let [(first, diagnosis), _, ..] = best[..] {
+    if failing.len() > 1 && failing.iter().all(|(_, diagnosis)| !diagnosis.needs.is_empty()) {
+        lines.extend(needs(failing, width));
+    } else if let [(first, diagnosis), _, ..] = best[..] {
         let (count, name) = (best.len(), short_name(first));
         lines.push(Line::plain(format!(
             "{count} errors; one bug may cause them all. Begin with the first, in {name}:"
@@ -45,6 +52,23 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     lines
 }
 
+/// Lists the failing tests by what they need from earlier parts.
+fn needs(failing: &[Failing<'_>], width: usize) -> Vec<Line> {
+    let mut tests: BTreeMap<&str, Vec<&TestRecord>> = BTreeMap::new();
+    for (record, diagnosis) in failing {
+        for feature in &diagnosis.needs {
+            tests.entry(feature).or_default().push(record);
+        }
+    }
+
+    let mut lines = wrapped(
+        "Every failing test needs something from an earlier part. Write what you have skipped first:",
+        width,
+    );
+    lines.extend(tests.iter().map(|(feature, records)| format!("  {feature}: {}", names(records))));
+    lines.into_iter().map(Line::plain).collect()
+}
+
 /// The explanation of one failure, and the commands for it. `same` are the tests with its cause, once all have run.
 pub(crate) fn explained(
     (record, diagnosis): Failing<'_>,
@@ -52,12 +76,15 @@ pub(crate) fn explained(
     has_events: bool,
     width: usize,
 ) -> Vec<Line> {
-    let mut details = Vec::new();
+    let mut details = Vec::from_iter(diagnosis.needs_sentence().iter().flat_map(|it| wrapped(it, width)));
     // Without a wrong step, the reader has to know what the test was trying.
     if !diagnosis.is_named && !has_events {
         let stage =
-            diagnosis.stage.as_ref().map(|stage| format!(" It failed in {stage}")).unwrap_or_default();
-        details.extend(wrapped(&format!("{}: {}{stage}", short_name(record), diagnosis.claim), width));
+            diagnosis.stage.as_ref().map(|stage| format!(" It failed in {stage}.")).unwrap_or_default();
+        details.extend(wrapped(
+            &format!("{} checks this claim: {}{stage}", short_name(record), diagnosis.claim),
+            width,
+        ));
     }
     if !diagnosis.is_named {
         details.extend(diagnosis.facts.iter().cloned());
@@ -90,6 +117,7 @@ pub(crate) fn explained(
 /// Less is better. A named wrong step says most.
 fn rank((record, diagnosis): Failing<'_>) -> impl Ord {
     (
+        !diagnosis.needs.is_empty(),
         !diagnosis.is_named,
         record.steps.is_none(),
         !diagnosis.explained.is_located,
@@ -117,11 +145,16 @@ fn lost(records: &[&TestRecord]) -> u32 {
     records.iter().map(|record| record.points.saturating_sub(record.earned)).sum()
 }
 
-/// `fails t08, t11 and t19: 15 points`.
-fn fails(records: &[&TestRecord]) -> String {
+/// `t08, t11 and t19`.
+fn names(records: &[&TestRecord]) -> String {
     let mut names: Vec<&str> = records.iter().map(|record| short_name(record)).collect();
     let last = names.pop().unwrap_or_default();
-    let names = if names.is_empty() { last.to_owned() } else { format!("{} and {last}", names.join(", ")) };
+    if names.is_empty() { last.to_owned() } else { format!("{} and {last}", names.join(", ")) }
+}
+
+/// `fails t08, t11 and t19: 15 points`.
+fn fails(records: &[&TestRecord]) -> String {
+    let names = names(records);
     match lost(records) {
         0 => format!("fails {names}"),
         lost => format!("fails {names}: {}", counted(lost.into(), "point")),

@@ -8,10 +8,11 @@ use trace::TraceFile;
 use trace::file::SiteKind;
 use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded};
-use trace::titles::{EXPECTED, stage_title, with_titles};
+use trace::titles::{stage_title, with_titles};
 
 use crate::context::command;
 use crate::failed::{Failure, WIDTH};
+use crate::part::Test;
 use crate::places::Places;
 
 /// The greatest length of a message: it may contain any value of a node.
@@ -33,6 +34,8 @@ pub(crate) struct Diagnosis {
     /// The claim of the test, and the stage in which it failed.
     pub(crate) claim: String,
     pub(crate) stage: Option<String>,
+    /// What the test needs from earlier parts that a student may have skipped.
+    pub(crate) needs: Vec<&'static str>,
     /// Further remarks: the coverage of a search, advice, the end of its output.
     pub(crate) facts: Vec<String>,
     pub(crate) events: Vec<String>,
@@ -107,7 +110,13 @@ pub(crate) struct Diagnoser<'a> {
 
 impl Diagnoser<'_> {
     /// Explains a failure from its saved trace, and builds nothing.
-    pub(crate) fn diagnose(&self, record: &TestRecord, failure: Failure, output: &[String]) -> Diagnosis {
+    pub(crate) fn diagnose(
+        &self,
+        test: &Test,
+        record: &TestRecord,
+        failure: Failure,
+        output: &[String],
+    ) -> Diagnosis {
         let trace = failure.trace.as_deref().map(|name| self.places.trace_shown(name));
         let root = &self.places.root;
         // Tested code may have replaced the file, even by a pipe.
@@ -142,6 +151,7 @@ impl Diagnoser<'_> {
             locatable: has_suspect.then_some(explainable),
             claim: format!("{}.", record.claim.trim_end_matches('.')),
             stage,
+            needs: test.needs.clone(),
             facts,
             events: failure.events.iter().flat_map(|line| folded(line, self.width)).collect(),
             // Outside of the workspace are the files of a grader, which the reader does not have.
@@ -175,14 +185,22 @@ pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
     format!("{word} {}", about.replace(|c: char| c.is_ascii_digit(), ""))
 }
 
-/// `stage 2, expected to pass: an entry is committed`.
+/// `stage 2, titled "an entry is committed"`.
 fn stage(record: &TestRecord, failure: &Failure) -> Option<String> {
     let stage = record.stage.as_ref()?;
     let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
-    Some(format!("stage {}, {EXPECTED}: {}", failure.stage.unwrap_or(number), stage_title(stage)))
+    Some(format!("stage {}, titled \"{}\"", failure.stage.unwrap_or(number), stage_title(stage)))
 }
 
 impl Diagnosis {
+    /// The sentence about the earlier parts that the test needs, if it needs any.
+    pub(crate) fn needs_sentence(&self) -> Option<String> {
+        let (last, others) = self.needs.split_last()?;
+        let all =
+            if others.is_empty() { (*last).to_owned() } else { format!("{} and {last}", others.join(", ")) };
+        Some(format!("This test needs {all}. If you have not written that yet, do it first."))
+    }
+
     /// Everything about the test, for the files of results: the explanation first, then the events.
     pub(crate) fn block(&self, has_trace: bool) -> Vec<String> {
         let commands = match &self.trace {
@@ -202,7 +220,9 @@ impl Diagnosis {
             None => Vec::new(),
         };
         let explanation: Vec<String> = self.explained.lines.iter().map(Line::text).collect();
-        let head = Vec::from_iter([self.claim.clone()].into_iter().chain(self.stage.clone()));
+        let head = Vec::from_iter(
+            [self.claim.clone()].into_iter().chain(self.stage.clone()).chain(self.needs_sentence()),
+        );
         let again = [format!("Run it again:    {}", self.again)];
         let parts = [&head[..], &explanation, &self.facts, &self.events, &commands, &again];
         parts.concat().iter().map(|line| fit(&format!("  {line}"), UNCUT)).collect()

@@ -1,5 +1,6 @@
 //! Chooses the steps to save of a run that is not shortened: one that has stalled, has failed a check, or is too long.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -104,7 +105,18 @@ fn survey(test: &RunTest, run: &runner::Failure, trace: &Trace) -> Option<Survey
         _ => return None,
     };
     let stall = Stall::Run(events_before(run, end.saturating_sub(TIMEOUTS)));
-    Survey::of(trace.start.clone(), &trace.events[..events], stall, test.context.supervision)
+    Survey::of(trace.start.clone(), &trace.events[..events], stall, &losses(run), test.context.supervision)
+}
+
+/// For each node, the events that sent a message from or to it which was lost.
+fn losses(run: &runner::Failure) -> BTreeMap<Address, BTreeSet<usize>> {
+    let mut losses: BTreeMap<Address, BTreeSet<usize>> = BTreeMap::new();
+    for lost in run.trace().departures().iter().filter(|copy| copy.arrives_after.is_none()) {
+        for node in [lost.envelope.from, lost.envelope.to] {
+            losses.entry(node).or_default().insert(lost.sent as usize);
+        }
+    }
+    losses
 }
 
 fn events_before(run: &runner::Failure, time: Duration) -> usize {

@@ -3,6 +3,7 @@
 use format::Judgement;
 use framework::Address;
 use framework::testing::Predicate;
+use framework::testing::predicate::Unmet;
 use search::record::record;
 use search::{Budget, CanFinish, FinishAnswer, Results, Settings, State, Trap, Verdict};
 use trace::TraceFile;
@@ -11,7 +12,6 @@ use trace::numbers::counted;
 use trace::text::{self, Layout, fit};
 
 use crate::context::{Context, StageContext};
-use crate::effort::WALK_STEPS;
 use crate::failed::Failure;
 use crate::stage::Covering;
 use crate::text::depth_covered;
@@ -142,19 +142,21 @@ pub(crate) fn failing(stage: &StageContext<'_>, results: &Results, replayed: Opt
 /// The failure of a stage whose goal was not found, although the search covered as much as it can or may.
 fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> Failure {
     let goals: Vec<&str> = stage.settings.goals.iter().map(|goal| goal.name()).collect();
-    let goals = goals.join("` or `");
     let is_at_max_depth = results.verdict == Verdict::BudgetSpent(Budget::Depth)
         && stage.settings.max_depth.is_some_and(|max| max <= results.stats.depth);
     let is_spent = results.verdict != Verdict::Exhausted && !is_at_max_depth;
-    let message = if results.verdict == Verdict::BudgetSpent(Budget::Memory) {
-        format!("goal not found before the search ran out of memory: `{goals}`")
+    let but = if results.verdict == Verdict::BudgetSpent(Budget::Memory) {
+        "the search ran out of memory before it got there"
     } else if is_spent {
-        format!("goal not found before the budget ended: `{goals}`")
+        "the search used up its budget before it got there"
     } else if is_at_max_depth {
-        format!("goal not found: no state up to depth {} satisfies `{goals}`", results.stats.depth)
+        &format!("no order of up to {} leads there", counted(results.stats.depth.into(), "event"))
     } else {
-        format!("goal not found: no reachable state satisfies `{goals}`")
+        "no order of events in this stage leads there"
     };
+    let message = Unmet { verdict: "goal not found", expected: &goals.join(", or: "), but }.to_string();
+
+    let goals = goals.join("` or `");
     let mut failure = Failure::fail("goal-not-found", message).detected_by(goals.clone());
     failure.cluster = Some(format!("{}/goal-not-found/{goals}", stage.name));
     failure.lines = extent(results);
@@ -162,9 +164,8 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> F
         failure.say("The search ended early, because the nodes get stuck even if no message is lost.");
     } else if is_spent {
         failure.say(format!(
-            "A fair run and walks of up to {} found no allowed path to the goal either. It may be impossible, or there may be too \
-             many states on the way to it; `cargo lab doctor {}` shows what multiplies them.",
-            counted(WALK_STEPS, "step"),
+            "Long random runs did not get there either. Either it is impossible, or your design has too many states on the way; \
+             `cargo lab doctor {}` shows which fields multiply them.",
             stage.context.lab
         ));
     }
@@ -291,8 +292,9 @@ pub(crate) fn trace_file(
             _ if name.is_empty() => "the checks of the test hold".to_owned(),
             _ => name,
         };
-        let repeated = format!("`{}` is violated: ", file.verdict.name);
-        failure.message.trim_start_matches(&repeated).clone_into(&mut file.verdict.reason);
+        // The verdict of a violation has the invariant's name already.
+        let violation = Unmet::parse(&failure.message).filter(|_| failure.cause == "violated");
+        violation.map_or(&*failure.message, |it| it.but).clone_into(&mut file.verdict.reason);
         let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
         file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }

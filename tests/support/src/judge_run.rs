@@ -59,7 +59,11 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     let kind = run.kind();
     let events = run.trace().len() as u64 + run.trace().left_out;
     let after = counted(events, "event");
-    failure.lines.push(format!("After {} and {after}, with seed {}.", time(run.at()), run.seed()));
+    failure.lines.push(format!(
+        "The run failed after {} and {after}; its seed is {}.",
+        time(run.at()),
+        run.seed()
+    ));
     if test.context.verdict_only {
         return failure;
     }
@@ -87,9 +91,13 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
         None => {
             situation(run).iter().for_each(|line| failure.say(line));
             failure.events = events_that_matter(run, test.context.width);
-            if let Some(runner::Note { at, text, .. }) = last_note(run.trace()) {
-                failure
-                    .say(format!("The last change to the nodes or the network, at {}: {text}.", time(*at)));
+            let is_setup = |note: &&runner::Note| note.at.is_zero() && note.text.starts_with("start ");
+            if let Some(runner::Note { at, text, .. }) = last_note(run.trace()).filter(|note| !is_setup(note))
+            {
+                failure.say(format!(
+                    "At {}, the test made its last change to the nodes or the network: {text}.",
+                    time(*at)
+                ));
             }
             let file = excerpt::save(&mut failure, test, run, &settings);
             if let Some(file) = file.as_ref().filter(|file| file.layers().and(file.wrong_step()).is_some()) {

@@ -38,6 +38,7 @@ pub struct Test {
     pub(crate) body: Body,
     pub(crate) points: u32,
     pub(crate) credits: Vec<(&'static str, u32)>,
+    pub(crate) needs: Vec<&'static str>,
     pub(crate) states: u64,
     pub(crate) backstop: Duration,
     pub(crate) memory_mib: u64,
@@ -53,6 +54,7 @@ impl Test {
             body,
             points: 0,
             credits: Vec::new(),
+            needs: Vec::new(),
             states: STATES,
             backstop: BACKSTOP,
             memory_mib: MEMORY_MIB,
@@ -112,6 +114,14 @@ impl Test {
     #[must_use]
     pub fn credit(mut self, stage: &'static str, points: u32) -> Self {
         self.credits.push((stage, points));
+        self
+    }
+
+    /// Names something from an earlier part that the test needs, and that a student may have skipped, such as `snapshots (part 5)`.
+    /// A failure says so, and is explained after those of tests without such needs.
+    #[must_use]
+    pub fn needs(mut self, feature: &'static str) -> Self {
+        self.needs.push(feature);
         self
     }
 

@@ -91,7 +91,7 @@ impl Recorder<'_> {
             seed: self.given_seed,
             width: self.width,
         };
-        let diagnosis = diagnoser.diagnose(&record, failure, &output);
+        let diagnosis = diagnoser.diagnose(test, &record, failure, &output);
         record.block = diagnosis.block(record.trace.is_some());
         Finished { record, diagnosis: Some(diagnosis), warnings: Vec::new(), is_postponed, output }
     }

@@ -87,13 +87,8 @@ pub(super) fn title(model: &Model, name: &str) -> String {
 
 /// The kind and the name of the verdict, without its reason.
 pub(super) fn verdict(model: &Model) -> String {
-    let (verdict, doubt) = (&model.file().verdict, doubt(model.file()).map(|it| format!("; {it}")));
-    format!(
-        "{}: {}{}",
-        verdict.kind.replace('-', " "),
-        model.names().show(verdict.subject()),
-        doubt.unwrap_or_default()
-    )
+    let doubt = doubt(model.file()).map(|it| format!("; {it}"));
+    model.verdict_title("") + &doubt.unwrap_or_default()
 }
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {

@@ -36,15 +36,10 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     let finding = &file.verdict;
     let at = model.number(model.first_violation());
     if finding.kind != EXPLORED {
-        let place = model.verdict_place();
-        lines.push(format!(
-            "{} {place} step {at}: {}",
-            finding.kind.replace('-', " "),
-            model.names().show(finding.subject())
-        ));
+        lines.push(model.verdict_title(&format!(" {} step {at}", model.verdict_place())));
     }
     if !finding.reason.is_empty() {
-        lines.push(format!("reason: {}", model.names().show(&finding.reason)));
+        lines.push(model.verdict_reason());
     }
     lines.extend(model.drift_needed());
     if file.search.found_len > file.event_count() {

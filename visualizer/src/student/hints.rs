@@ -124,7 +124,7 @@ impl Failing<'_> {
             let about = self.record.detector.as_deref().is_some_and(is_named);
             !name.is_empty()
                 && (about
-                    || self.message().contains(&format!("violated: {name}"))
+                    || self.message().contains(&format!("expected: {name}"))
                     || self.ends_with_cause(name))
         })
     }

@@ -122,7 +122,17 @@ pub const PROPERTIES: &[(&str, &str)] = &[
     ("no lease ends before its time", "no lease expires early"),
     ("a lease and its keys end together", "a lease's keys exist exactly as long as the lease"),
     ("groups answer clients and finish moves", "groups answer clients and complete shard transfers"),
+    ("clients got the expected results", "every client gets the right results"),
+    ("{} is in no term after {}", "the term of {} does not rise above {}"),
     // Goals.
+    (
+        "one of {} servers leads the others in a term after 0",
+        "one of the {} servers is leader, and the others follow it",
+    ),
+    (
+        "one of {} servers leads the others in a term after {}",
+        "one of {} servers becomes leader in a term above {}, and the others follow it",
+    ),
     ("a server takes a command for chosen", "a server considers a command chosen"),
     ("each of the new members knows that they decide", "every new member has adopted the new membership"),
     ("some server knows it to be committed", "some server has committed the configuration"),

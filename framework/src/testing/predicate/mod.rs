@@ -5,6 +5,7 @@ mod part;
 mod rule;
 mod standard;
 mod trial;
+mod unmet;
 
 use std::any::Any;
 use std::fmt;
@@ -28,6 +29,8 @@ pub use standard::{
     results_have_kind, results_ok, results_predicate,
 };
 pub use trial::with_first_options;
+#[doc(hidden)]
+pub use unmet::Unmet;
 
 /// A field of a node that a predicate points at: `server2.log[3]`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

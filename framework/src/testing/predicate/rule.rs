@@ -132,9 +132,9 @@ pub enum Symptom<'a> {
 pub enum Bearing {
     /// It cannot lead there.
     Unrelated,
-    /// It can lead there, but usually does not.
+    /// It leads there only in rare ways, so any likely breach comes before it.
     Possible,
-    /// It is a usual cause.
+    /// It can lead there.
     Likely,
 }
 

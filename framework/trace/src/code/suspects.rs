@@ -10,24 +10,13 @@ use crate::model::Model;
 const SUSPECTS_MAX: usize = 5;
 
 /// Returns the locations to read first, each with the [number](Model::number) of its event: the line that panicked, else the ranked lines
-/// if coverage counters were read, else the effects of the first suspect event.
+/// if coverage counters were read. The lines at which an event sends or persists are known too, but they are rarely the wrong ones.
 pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     let Some(event) = first_event(model) else { return Vec::new() };
-    let of_kinds = |kinds: &[SiteKind]| {
-        let mut known = BTreeSet::new();
-        let sites = model.sites(event).iter().filter(|site| kinds.contains(&site.kind));
-        let sites = sites.filter(|site| site.kind == SiteKind::Panic || !is_embedded(model, &site.file));
-        let distinct = sites.filter(|site| known.insert((&site.file, site.line)));
-        distinct.take(SUSPECTS_MAX).map(|site| (event, site)).collect::<Vec<_>>()
-    };
-    // If a replicated application changes, what its server then sends is a consequence.
-    let has_executed = !model.application_changes(model.step_called(event)).is_empty();
-    let effects =
-        of_kinds(if has_executed { &[] } else { &[SiteKind::Send, SiteKind::Persist, SiteKind::Timer] });
-    [of_kinds(&[SiteKind::Panic]), executed(model), effects]
-        .into_iter()
-        .find(|it| !it.is_empty())
-        .unwrap_or_default()
+    match model.sites(event).iter().find(|site| site.kind == SiteKind::Panic) {
+        Some(panic) => vec![(event, panic)],
+        None => executed(model),
+    }
 }
 
 /// The number of the event whose code a report shows: the most suspect one, or one whose handler failed.

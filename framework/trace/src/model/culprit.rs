@@ -5,6 +5,8 @@ mod stall;
 
 use std::collections::BTreeSet;
 
+use framework::testing::predicate::Unmet;
+
 use super::Model;
 use super::why::Blamed;
 use crate::file::{Happening, MessageId, Step, Timer, TraceFile, Truth, WrongStep};
@@ -65,7 +67,7 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
-        if self.is_surveyed() && file.ending().is_some_and(|ending| !ending.remarks.is_empty()) {
+        if file.ending().is_some_and(|ending| !ending.remarks.is_empty()) {
             return Some(Culprit::Stalled(Vec::new()));
         }
         if file.is_of_run() && (file.verdict.kind == "time-up" || self.command_chain().is_some()) {
@@ -108,6 +110,26 @@ impl Model {
         goes_on(file)
             && (file.verdict.blame.is_empty() || file.verdict.is_absence())
             && self.failing_step().is_none()
+    }
+
+    /// The verdict without its reason, for a title: `violated; expected: agreement`. `place` follows its first word.
+    #[doc(hidden)]
+    pub fn verdict_title(&self, place: &str) -> String {
+        let verdict = &self.file().verdict;
+        let separator = if verdict.is_of_property() { "; expected:" } else { ":" };
+        format!(
+            "{}{place}{separator} {}",
+            verdict.kind.replace('-', " "),
+            self.names().show(verdict.subject())
+        )
+    }
+
+    /// The sentence that follows the [title](Self::verdict_title): `but: server1 and server2 both lead`.
+    #[doc(hidden)]
+    pub fn verdict_reason(&self) -> String {
+        let verdict = &self.file().verdict;
+        let reason = Unmet::parse(&verdict.reason).map_or(&*verdict.reason, |unmet| unmet.but);
+        format!("{}: {}", if verdict.is_of_property() { "but" } else { "reason" }, self.names().show(reason))
     }
 
     /// The words that place the verdict beside the step of the [first violation](Self::first_violation).

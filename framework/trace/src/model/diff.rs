@@ -5,7 +5,7 @@
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
 use super::Model;
-use super::field::{DURABLE, Field, TIMERS, UP, key_text, peeled};
+use super::field::{DURABLE, Field, TIMERS, UP, key_text, peeled, wrapped};
 use super::label::timer_length;
 use crate::file::Timer;
 use crate::values::{Entry, ValueId, Values};
@@ -103,8 +103,17 @@ const TEXT_MAX: usize = 200;
 const DEPTH_MAX: usize = 250;
 
 /// The parts of two versions of a value. If the versions are of different kinds, only the parts of the new one are returned, as
-/// new.
+/// new. A variant that only wraps a struct has the fields of that struct, so a path reads `role.next_index`.
 pub fn parts(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> Vec<Part> {
+    let own = own_parts(pool, before, after);
+    let [Part { before: old, after: new, .. }] = own[..] else { return own };
+    let wraps = |whole: Option<ValueId>| whole.is_some_and(|whole| wrapped(pool, whole).is_some());
+
+    let is_one_kind = old.is_none() || new.is_none() || same_kind(pool, old, new);
+    if is_one_kind && wraps(after.or(before)) { parts(pool, old, new) } else { own }
+}
+
+fn own_parts(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> Vec<Part> {
     let peel = |id: Option<ValueId>| id.map(|id| peeled(pool, id));
     let (before, after) = (peel(before), peel(after));
     let entry = |id: Option<ValueId>| id.and_then(|id| pool.entry(id));

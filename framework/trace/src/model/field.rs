@@ -95,7 +95,8 @@ fn step(pool: &Values, value: ValueId, key: &Key<'_>) -> Option<ValueId> {
     let here = peeled(pool, value);
     match (key, pool.entry(here)?) {
         (Key::Field(name), Entry::Record(_, fields)) => {
-            fields.iter().find(|(field, _)| field == name).map(|(_, value)| *value)
+            let own = fields.iter().find(|(field, _)| field == name).map(|(_, value)| *value);
+            own.or_else(|| step(pool, wrapped(pool, here)?, key))
         }
         (Key::Item(index), Entry::List(items) | Entry::Tuple(items)) => {
             items.get(index.parse::<usize>().ok()?).copied()
@@ -109,6 +110,15 @@ fn step(pool: &Values, value: ValueId, key: &Key<'_>) -> Option<ValueId> {
         }
         _ => None,
     }
+}
+
+/// The struct in a value such as `Leader(LeaderState { … })`.
+pub(super) fn wrapped(pool: &Values, value: ValueId) -> Option<ValueId> {
+    let Entry::Record(_, fields) = pool.entry(peeled(pool, value))? else { return None };
+    let [(name, inner)] = &fields[..] else { return None };
+    let has_names = |fields: &[(String, ValueId)]| fields.first().is_some_and(|(name, _)| name != "0");
+    (name == "0" && matches!(pool.entry(*inner)?, Entry::Record(_, fields) if has_names(fields)))
+        .then_some(*inner)
 }
 
 /// The content of `Some(…)`, unwrapped as often as needed.

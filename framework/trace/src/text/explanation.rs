@@ -5,6 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use framework::testing::predicate::Unmet;
+
 use super::remarks::{
     at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, stalled,
 };
@@ -44,7 +46,7 @@ pub struct Explanation {
     pub handler: Option<Place>,
     /// The other functions that ran in that event, those with the most lines first. Empty without coverage counters.
     pub functions: Vec<String>,
-    /// The source lines to read: the [ranked](Place::is_ranked) ones, or else the effects of that event.
+    /// The source lines to read: the one that panicked, or the [ranked](Place::is_ranked) ones.
     pub places: Vec<Place>,
     /// Further sentences, such as the consequence of the wrong step.
     pub remarks: Vec<String>,
@@ -127,7 +129,7 @@ impl Explanation {
         if let Some(event) = code::first_event(model) {
             own.add_functions(model, event);
         }
-        let only = format!("the bug shows in event {}", last.unwrap_or_default());
+        let shown_in = last.unwrap_or_default();
         let mut has_stalled = file.is_of_run() && matches!(file.verdict.kind.as_str(), "time-up" | "waited");
         match model.culprit() {
             Some(Culprit::Rule(wrong)) => {
@@ -153,10 +155,12 @@ impl Explanation {
             }
             Some(Culprit::Reply(sender)) => {
                 own.event = Some(sender);
-                own.remarks.push(format!("{only}, and event {sender} sent that reply"));
+                own.remarks.push(format!(
+                    "event {sender} sent the reply that the client receives in event {shown_in}"
+                ));
             }
             Some(Culprit::Last(_)) if file.is_judged() => {
-                own.remarks.push(format!("{only}; its cause may be earlier"));
+                own.remarks.push(format!("the failure shows in event {shown_in}; its cause may be earlier"));
             }
             None if model.is_liveness_failure() => {
                 has_stalled = true;
@@ -251,9 +255,20 @@ impl Explanation {
 
     /// The first sentence, in lines of at most `width` columns.
     pub fn heading(&self, width: usize) -> Vec<Line> {
-        let lines = folded(&self.sentence, width.saturating_sub(ERROR.len()), HEADING_LINES).into_iter();
-        let starts = [ERROR.to_owned()].into_iter().chain(std::iter::repeat(" ".repeat(ERROR.len())));
-        starts.zip(lines).map(|(start, text)| Line::of(Role::Bad, start).with(Role::Strong, text)).collect()
+        labelled(ERROR, &self.sentence, width)
+    }
+
+    /// The same with more room: what was expected, and what happened instead, each begin a line.
+    fn tall_heading(&self, width: usize) -> Vec<Line> {
+        let Some(Unmet { verdict, expected, but }) = Unmet::parse(&self.sentence) else {
+            return self.heading(width);
+        };
+        [
+            labelled(ERROR, verdict, width),
+            labelled("  expected: ", expected, width),
+            labelled("       but: ", but, width),
+        ]
+        .concat()
     }
 
     /// All of it. `model` is the one that was explained, if there is one. Lines have at most 100 columns, except for long paths.
@@ -278,7 +293,7 @@ impl Explanation {
         let times =
             model.map(|model| clocks::lines(model.staged(), &Layout { width: inner, ..Layout::default() }));
         details.extend(times.into_iter().flatten().map(Line::plain));
-        [self.heading(width), indented(event_lines), self.source(width), indented(details)].concat()
+        [self.tall_heading(width), indented(event_lines), self.source(width), indented(details)].concat()
     }
 
     /// The nodes before the event, and at the end of a stall.
@@ -339,6 +354,13 @@ impl Explanation {
         }
         lines
     }
+}
+
+/// A text after a label, with its later lines below its first.
+fn labelled(label: &str, text: &str, width: usize) -> Vec<Line> {
+    let lines = folded(text, width.saturating_sub(label.len()), HEADING_LINES);
+    let starts = [label.to_owned()].into_iter().chain(std::iter::repeat(" ".repeat(label.len())));
+    starts.zip(lines).map(|(start, text)| Line::of(Role::Bad, start).with(Role::Strong, text)).collect()
 }
 
 fn indented(lines: Vec<Line>) -> Vec<Line> {
@@ -460,7 +482,7 @@ mod tests {
         let (mut trace, root) = (sample::violated(), Path::new(""));
         assert!(!said(&trace, root).contains("its cause may be earlier"));
         trace.set_wrong_step(Some(&WrongStep::new(99, "rule", "it broke")));
-        assert!(said(&trace, root).contains("the bug shows in event 5; its cause may be earlier"));
+        assert!(said(&trace, root).contains("the failure shows in event 5; its cause may be earlier"));
         trace.set_wrong_step(Some(&WrongStep::new(2, "rule", &"it broke\x1b ".repeat(999))));
         let text = said(&trace, root);
         assert!(text.starts_with("error: it broke\u{fffd} ") && text.lines().count() < 25, "{text}");

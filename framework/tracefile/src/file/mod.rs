@@ -293,6 +293,15 @@ impl Finding {
                 | "panicked"
         )
     }
+
+    /// Whether the [subject](Self::subject) is a property that should have held.
+    #[doc(hidden)]
+    pub fn is_of_property(&self) -> bool {
+        matches!(
+            self.kind.as_str(),
+            "violated" | "livelock" | "goal-not-found" | "goal-lost" | "time-up" | "waited"
+        )
+    }
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it with a reference")]

@@ -7,7 +7,8 @@ use crate::inspect::{Inspect, SlotStatus};
 
 /// Returns the picture of the servers of type `N`.
 pub(super) fn picture<N: Node + Inspect>() -> Picture {
-    Picture::of(|server: &N| row(server)).with_legend("[c1.2] command 2 of client1; [-] no command; ✓ chosen")
+    Picture::of(|server: &N| row(server))
+        .with_legend("[c1.2] = command 2 of client1; [-] = no command; ✓ = chosen")
 }
 
 fn row(server: &dyn Inspect) -> Row {

@@ -7,7 +7,7 @@ use crate::configuration::{Configuration, numbers};
 use crate::inspect::{EntryKind, Inspect, Role};
 
 /// A table leaves out the letters that none of its cells has.
-const LEGEND: &str = "[2] term 2; ✓ commit index; L learner change; J C_old,new; C C_new";
+const LEGEND: &str = "[n] = entry of term n; ✓ = commit index; L = learner change; J = C_old,new; C = C_new";
 
 /// Returns the picture of the servers of type `N`, of which `members` are the first voters.
 pub(super) fn picture<N: Node + Inspect>(members: &[Address]) -> Picture {

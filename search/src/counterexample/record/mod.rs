@@ -26,6 +26,7 @@ pub use self::handler_log::{Recording, is_recording, unrecorded};
 use self::times::{Paused, Timeline};
 use super::cursor::{Answer, PathCursor, answer};
 use crate::model::state::State;
+use crate::results::why_never;
 use crate::results::{HandlerFault, Results, Trace, Verdict};
 use crate::settings::Settings;
 
@@ -500,14 +501,8 @@ fn finding(verdict: &Verdict) -> Finding {
             let name = "no event can change the state any more".to_owned();
             (name, outcome.reason().to_owned(), blame(outcome))
         }
-        Verdict::Livelock { goal, outcome, round: 0 } => {
-            (goal.clone(), outcome.reason().to_owned(), blame(outcome))
-        }
         Verdict::Livelock { goal, outcome, round } => {
-            let reason = format!("not reached while the last {round} events repeat forever");
-            let why =
-                if outcome.reason().is_empty() { String::new() } else { format!("; {}", outcome.reason()) };
-            (goal.clone(), reason + &why, blame(outcome))
+            (goal.clone(), why_never(outcome, *round), blame(outcome))
         }
         Verdict::PredicatePanicked { predicate, panic: problem }
         | Verdict::PredicateDied { predicate, problem } => (predicate.clone(), problem.clone(), Vec::new()),

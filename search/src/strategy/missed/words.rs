@@ -20,7 +20,7 @@ impl Missed {
             self.goals.iter().take(GOALS_MAX).flat_map(|near| near.lines(is_only_one)).collect();
         let obstacles = self.obstacles.lines();
         if !obstacles.is_empty() {
-            lines.push("Obstacles:".to_owned());
+            lines.push("What may have stood in the way:".to_owned());
             lines.extend(obstacles.into_iter().map(|line| format!("  {line}")));
         }
         lines
@@ -69,20 +69,18 @@ impl Obstacles {
     /// Returns what did not happen, one kind a line.
     fn lines(&self) -> Vec<String> {
         let lists = [
-            ("ran, but had no effect", &self.without_effect),
+            ("handled, but without any effect", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
-            ("messages held back by disabled links", &held(&self.held_messages)),
-            ("disabled timers", &held(&self.held_timers)),
+            ("links that the scenario cuts, with the messages that wait there", &held(&self.held_messages)),
+            ("timers that the scenario stops", &held(&self.held_timers)),
         ];
         let mut lines: Vec<String> =
             lists.into_iter().filter_map(|(what, names)| list(what, names)).collect();
         let prunes = self.prunes.iter().filter(|(_, states)| *states > 0);
-        lines.extend(
-            prunes.map(|(prune, states)| {
-                format!("pruned {} in which `{prune}` holds", counted(*states, "state"))
-            }),
-        );
+        lines.extend(prunes.map(|(prune, states)| {
+            format!("the search did not go past {} in which `{prune}` holds", counted(*states, "state"))
+        }));
         // Last: in a lab with several parts, most of these belong to other ones.
         lines.extend(
             [

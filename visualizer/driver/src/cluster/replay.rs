@@ -8,6 +8,7 @@ use std::time::Instant;
 use clap::{Command, value_parser};
 use deploy::replay::{self, Finding, Problem as Found, Replayed, Settings};
 use explainer::Build;
+use framework::testing::predicate::Unmet;
 use framework::testing::{Lab, Scenario};
 use search::State;
 use search::record::{Asked, Recorder};
@@ -156,12 +157,13 @@ fn report(replayed: &Replayed, scenario: &Scenario) -> Vec<String> {
         None => vec![format!("a path of the model: {events} replayed")],
         Some(Finding { problem: Found::Violated { invariant, outcome }, .. }) => {
             vec![
-                format!("violated: {invariant}: {}", outcome.reason()),
+                Unmet::violated(invariant, outcome.reason()).to_string(),
                 format!("{events} replayed until then"),
             ]
         }
         Some(Finding { problem: Found::CrashViolates { invariant, outcome }, .. }) => vec![
-            format!("violated if a node crashes: {invariant}: {}", outcome.reason()),
+            Unmet { verdict: "violated if a node crashes", expected: invariant, but: outcome.reason() }
+                .to_string(),
             format!("{events} replayed until then. The crash did not happen in the run, but it could have"),
         ],
         Some(Finding { problem: Found::Panicked(fault), .. }) => vec![format!("handler panicked: {fault}")],

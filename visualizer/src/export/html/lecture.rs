@@ -43,9 +43,7 @@ pub(super) fn of(model: &Model) -> Lecture {
     let shown_at = shown_at.unwrap_or(model.len());
     // One reason is enough for one step.
     let text = match &wrong {
-        Some((step, _)) if *step == shown_at => {
-            format!("{}: {}", file.verdict.kind.replace('-', " "), model.names().show(file.verdict.subject()))
-        }
+        Some((step, _)) if *step == shown_at => model.verdict_title(""),
         _ => crate::export::verdict_text(model),
     };
     let verdict = (file.verdict.kind != trace::file::EXPLORED).then_some((shown_at, text));

@@ -60,9 +60,7 @@ pub(super) fn write(
             )));
         }
     }
-    let verdict = &model.file().verdict;
-    let title =
-        format!("{name}: {}: {}", verdict.kind.replace('-', " "), model.names().show(verdict.subject()));
+    let title = format!("{name}: {}", model.verdict_title(""));
     let digest = |text: &str| STANDARD.encode(Sha256::digest(text));
     write!(
         out,
@@ -102,14 +100,12 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
     let (class, sign) = if model.is_failure() { ("bad", "✗") } else { ("good", "✓") };
     let explanation = answer::explanation(model, files);
     let cause = explanation.as_ref().filter(|explanation| explanation.rule.is_some());
-    let (word, title) = match cause {
-        Some(cause) => ("error".to_owned(), cause.sentence.clone()),
-        None => (verdict.kind.replace('-', " "), model.names().show(verdict.subject())),
-    };
-    let (word, title) = (Escaped(&word), Escaped(&title));
+    let heading = cause.map_or_else(|| model.verdict_title(""), |cause| format!("error: {}", cause.sentence));
+    let (word, title) = heading.split_once(": ").unwrap_or_default();
+    let (word, title) = (Escaped(word), Escaped(title));
     write!(out, "<header>\n<h1><span class=\"{class}\">{sign} {word}:</span> {title}</h1>\n")?;
     if cause.is_none() && !verdict.reason.is_empty() {
-        writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&model.names().show(&verdict.reason)))?;
+        writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&model.verdict_reason()))?;
     }
     explanation.iter().try_for_each(|explanation| answer::details(explanation, out))?;
     if let Some(needed) = model.drift_needed() {

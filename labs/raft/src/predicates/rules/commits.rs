@@ -65,7 +65,11 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
     let claims = values::acknowledges(&message, believed);
     let agreed = agreement(state, &change);
     Some(if state.current_term() < term {
-        Breach::at(number, format!("{belief}, on a message of term {} (§5.1)", state.current_term()))
+        servers.by_term(
+            number,
+            &reply,
+            format!("{belief}, on a message of term {} (§5.1)", state.current_term()),
+        )
     } else if reply.grants() == Some(false) {
         Breach::at(number, format!("{belief}, on a rejection (§5.3)"))
     } else if claims {
@@ -146,7 +150,7 @@ pub(super) fn counts_own_term(servers: &Servers<'_, '_>, number: usize) -> Optio
              without a majority (§5.1)",
             change.server, sender.address
         );
-        (theirs < term).then(|| Breach::at(at, reason))
+        (theirs < term).then(|| servers.by_term(at, &sender, reason))
     })
 }
 
@@ -166,7 +170,7 @@ pub(super) fn acknowledges_what_it_has(servers: &Servers<'_, '_>, number: usize)
 }
 
 pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Unsupported { change, index, holders, judged, others } = unsupported(servers, number)?;
+    let Unsupported { change, index, holders, judged, .. } = unsupported(servers, number)?;
     let configuration = servers.configuration(judged);
     let section = if configuration == servers.bootstrap { "§5.3" } else { "§6" };
     let reason = format!(
@@ -175,7 +179,7 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
         numbers(&holders),
         shortfall(configuration, &holders)
     );
-    Some(Breach::at(number, reason).or_sender(others.last().map_or(0, |(_, sender)| sender.number)))
+    Some(Breach::at(number, reason))
 }
 
 /// A server that is the only voter may commit its own log as soon as it is back.

@@ -26,7 +26,7 @@ pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Optio
     let (term, theirs) = (after.current_term(), candidate.current_term());
     let reason =
         format!("{server} voted in term {term} for {}, which asked in term {theirs} (§5.1)", sender.address);
-    (term != theirs).then(|| Breach::at(number, reason))
+    (term != theirs).then(|| servers.by_term(number, &sender, reason))
 }
 
 /// If a request for votes or pre-votes misstates its sender's log: the first request that does.
@@ -133,6 +133,9 @@ pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Opt
             earlier.any(|at| servers.sender(at).is_some_and(|other| other.envelope == sender.envelope))
         };
         let is_vote = sender.state?.voted_for() == Some(server);
+        if let Some(breach) = servers.false_term(&sender).filter(|_| theirs < term) {
+            return Some(breach);
+        }
         let (at, deed) = match sender.grants() {
             _ if theirs < term => {
                 (at, format!("counted as a vote a reply that {from} sent in term {theirs}"))
@@ -160,7 +163,5 @@ pub(super) fn leader_was_elected(servers: &Servers<'_, '_>, number: usize) -> Op
         numbers(&votes),
         shortfall(configuration, &votes)
     );
-    // The sender may have claimed a vote that it did not record.
-    let sender = servers.sender(number).filter(|sender| !votes.contains(&sender.address));
-    Some(Breach::at(number, reason).or_sender(sender.map_or(0, |sender| sender.number)))
+    Some(Breach::at(number, reason))
 }

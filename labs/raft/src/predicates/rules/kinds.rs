@@ -1,39 +1,17 @@
-//! The kinds of mistakes that the rules find, and the failures that each usually leads to.
+//! The kinds of mistakes that the rules find, and the failures to which each is known to be unrelated.
 //!
-//! A test ends at the first violation, so the causes of a property are few. A wrong `matchIndex` could lose a committed entry in the end,
-//! but it violates `committed entries are in the logs of a majority` long before `leader completeness`.
+//! The earliest breach of a safety rule is taken for the cause of a failure. The exceptions follow the paper's argument (Figure 3), which
+//! proves each property from those before it: election safety, log matching, leader completeness, state machine safety. A mistake in a
+//! later part does not violate an earlier property, so code with several bugs is not blamed for it. A property that is not listed rests
+//! on all parts.
 
 use framework::testing::predicate::{Bearing, Symptom};
-
-use self::Kind::{
-    Append, Apply, Campaign, Count, Delay, Duty, Learn, Membership, OldTerm, Reply, Restart, Restriction,
-    Snapshot, Victory, Vote,
-};
 
 /// The part of the protocol that a rule is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// The server's term or vote.
-    Vote,
-    /// The comparison of logs in an election.
-    Restriction,
-    /// The role of a server in a term.
-    Victory,
-    /// The entries in a log.
-    Append,
-    /// A leader's count of replicas.
-    Count,
-    /// The commit of an entry of an earlier term.
-    OldTerm,
-    /// A commit index that a server learns from another.
-    Learn,
-    /// The store.
-    Apply,
-    /// The answer to a client.
-    Reply,
-    Restart,
-    Snapshot,
-    Membership,
+    /// A part on which safety rests.
+    Safety(Layer),
     /// When a server campaigns or steps down. That alone is safe.
     Campaign,
     /// Something that only delays an election.
@@ -42,53 +20,110 @@ pub(super) enum Kind {
     Duty,
 }
 
+/// The parts on which safety rests, each on those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Layer {
+    /// One handler by itself, which no other mistake makes wrong.
+    Step,
+    /// What survives a restart or a compaction.
+    Disk,
+    /// Terms, votes and roles.
+    Election,
+    /// The entries in a log.
+    Log,
+    /// The comparison of logs in an election.
+    Restriction,
+    /// Commit indexes, and the configurations whose majorities decide them.
+    Commit,
+    /// The store.
+    Store,
+    /// The answer to a client.
+    Reply,
+}
+
+/// The properties that say when a server may change its term or its role.
+const OF_CAMPAIGNS: [&str; 3] = [
+    "a vote goes to a server that has reached its term",
+    "a new term is one's own election or another server's term",
+    "a message of an earlier term changes no term and no role",
+];
+
 impl Kind {
     pub(super) fn bearing(self, symptom: Symptom<'_>) -> Bearing {
-        let causes = if let Symptom::Violation(property) = symptom { causes_of(property) } else { None };
-        match (symptom, causes, self) {
-            (_, Some(causes), _) if causes.contains(&self) => Bearing::Likely,
-            (_, Some(_), Delay | Duty) | (Symptom::Fault, _, Delay | Duty) => Bearing::Unrelated,
-            // The invariant of one scenario.
-            (Symptom::Violation(_), None, Campaign | Delay | Duty) => Bearing::Possible,
-            (Symptom::Violation(_), None, _) | (_, _, Duty) => Bearing::Likely,
-            _ => Bearing::Possible,
+        let property = if let Symptom::Violation(property) = symptom { property } else { "" };
+        let last_layer = last_layer_of(property);
+
+        match self {
+            // Membership changes and snapshots let later parts act on earlier ones.
+            Self::Safety(layer) if last_layer.is_some_and(|last| layer > last) => Bearing::Possible,
+            Self::Safety(_) => Bearing::Likely,
+            Self::Campaign | Self::Delay if OF_CAMPAIGNS.contains(&property) => Bearing::Likely,
+            Self::Delay | Self::Duty if last_layer.is_some() || symptom == Symptom::Fault => {
+                Bearing::Unrelated
+            }
+            Self::Duty if property.is_empty() => Bearing::Likely,
+            Self::Campaign | Self::Delay | Self::Duty => Bearing::Possible,
         }
     }
 }
 
-/// The usual causes of a violation, besides the rule that has the property's name.
-fn causes_of(property: &str) -> Option<&'static [Kind]> {
+/// The last part on which a property rests.
+fn last_layer_of(property: &str) -> Option<Layer> {
     Some(match property {
         "terms never decrease"
         | "one vote a term"
+        | "leaders were candidates"
         | "only entries of its own term are committed by a leader"
         | "commit_index never decreases"
         | "last_applied never decreases"
-        | "a message from the leader postpones the election" => &[],
-        "a vote goes to a server that has reached its term" => &[Vote, Delay, Victory],
-        "a new term is one's own election or another server's term"
-        | "a message of an earlier term changes no term and no role" => &[Campaign],
-        "leaders were candidates" => &[Victory],
+        | "a message from the leader postpones the election" => Layer::Step,
+        "term, vote and log are persisted" | "snapshots are persisted" => Layer::Disk,
         "election safety"
         | "a leader has the votes of a majority"
         | "a minority elects no leader"
-        | "old votes elect no leader" => &[Vote, Victory, Restart, Membership],
-        "a server with an outdated log gets no vote" => &[Restriction, Victory, Snapshot],
-        "leader completeness" => &[Restriction, Victory, OldTerm, Restart, Snapshot, Membership],
+        | "old votes elect no leader" => Layer::Election,
+        _ if OF_CAMPAIGNS.contains(&property) => Layer::Election,
         "log matching"
         | "leader append-only"
         | "terms never decrease along a log"
-        | "a follower removes only entries that its leader lacks" => &[Append, Victory, Restart, Snapshot],
-        "last_applied ≤ commit_index ≤ last index" => &[Append, Learn, Restart, Snapshot],
-        "committed entries are in the logs of a majority"
+        | "a follower removes only entries that its leader lacks" => Layer::Log,
+        "a server with an outdated log gets no vote" => Layer::Restriction,
+        "leader completeness"
+        | "last_applied ≤ commit_index ≤ last index"
+        | "committed entries are in the logs of a majority"
         | "committed entries never change"
-        | "state machine safety" => &[Append, Count, OldTerm, Learn, Victory, Restart, Snapshot, Membership],
-        "a store is what the applied entries make of it" | "stores agree" => &[Apply, Restart, Snapshot],
+        | "state machine safety" => Layer::Commit,
+        "a store is what the applied entries make of it" | "stores agree" => Layer::Store,
         "clients got the expected results"
         | "results are linearizable"
         | "appends to one key are linearizable"
-        | "finished writes are in the logs of a majority" => &[Reply, Apply, Restart, Snapshot],
-        "term, vote and log are persisted" | "snapshots are persisted" => &[Restart],
+        | "finished writes are in the logs of a majority" => Layer::Reply,
         _ => return None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bearing(kind: Kind, property: &str) -> Bearing {
+        kind.bearing(Symptom::Violation(property))
+    }
+
+    #[test]
+    fn a_mistake_causes_violations_of_its_own_layer_and_of_all_later_ones() {
+        let wrong_vote = Kind::Safety(Layer::Restriction);
+        for property in ["leader completeness", "state machine safety", "stores agree", "a new property"] {
+            assert_eq!(bearing(wrong_vote, property), Bearing::Likely, "{property}");
+        }
+        assert_eq!(bearing(wrong_vote, "election safety"), Bearing::Possible);
+        assert_eq!(wrong_vote.bearing(Symptom::Stall), Bearing::Likely);
+    }
+
+    #[test]
+    fn a_delay_violates_no_safety_property() {
+        assert_eq!(bearing(Kind::Delay, "state machine safety"), Bearing::Unrelated);
+        assert_eq!(bearing(Kind::Duty, "a property of one scenario"), Bearing::Possible);
+        assert_eq!(Kind::Duty.bearing(Symptom::Stall), Bearing::Likely);
+    }
 }

@@ -29,10 +29,8 @@ use framework::{Address, Node};
 use crate::configuration::Configuration;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{self as p, Group, term_at};
-use kinds::Kind::{
-    Append, Apply, Campaign, Count, Delay, Duty, Learn, Membership, OldTerm, Reply, Restart, Restriction,
-    Snapshot, Victory, Vote,
-};
+use kinds::Kind::{Campaign, Delay, Duty, Safety};
+use kinds::Layer::{Commit, Disk, Election, Log, Reply, Restriction, Store};
 use probe::Server;
 
 /// A path, whose servers are seen through [`Inspect`] alone: the rules are compiled once for all designs.
@@ -99,6 +97,32 @@ impl<'a> Servers<'_, 'a> {
             state: self.at(number, address),
             envelope,
         })
+    }
+
+    /// The mistake of the event that sent a message, if that names another term than its sender was in. The receiver cannot know better.
+    fn false_term(&self, sender: &Sender<'a>) -> Option<Breach> {
+        let term = sender.state?.current_term();
+        let message = &sender.envelope.message;
+        let said = values::term(&message.value()).filter(|said| *said != term)?;
+
+        // A pre-vote and its answer may name the term that they are about.
+        let asker = self.sender(sender.number).and_then(|asker| asker.state);
+        if sender.state.into_iter().chain(asker).any(|state| state.role() == Role::PreCandidate) {
+            return None;
+        }
+
+        let reason = format!(
+            "{} is in term {term}, but its {} to {} says term {said} (§5.1)",
+            sender.address,
+            message.kind(),
+            sender.envelope.to
+        );
+        (sender.number > 0).then(|| Breach::at(sender.number, reason))
+    }
+
+    /// Blames a step that was wrong for the term of its message's sender, unless the message has a [false term](Self::false_term).
+    fn by_term(&self, number: usize, sender: &Sender<'a>, reason: String) -> Breach {
+        self.false_term(sender).unwrap_or_else(|| Breach::at(number, reason))
     }
 
     /// The events in which a server got a message from another, since it entered its present term.
@@ -220,24 +244,27 @@ impl<N: Node + Inspect> Group<N> {
         };
         let (steps, states) = (Rule::of_steps, Rule::of_states);
         let of_protocol = [
-            (Vote, steps(p::terms_never_decrease::<N>())),
+            (Safety(Election), steps(p::terms_never_decrease::<N>())),
             (Campaign, steps(p::pre_votes_keep_the_term::<N>())),
             // Shown as "a term increases only by an election or a message with a higher term".
             (Campaign, rule("a term has a cause", terms::term_has_cause)),
             // Shown as "the vote is cleared when the term increases".
             (Delay, rule("a vote belongs to a term", terms::vote_ends_with_term)),
-            (Append, rule("later terms are adopted", terms::later_terms_win)),
+            (Safety(Log), rule("later terms are adopted", terms::later_terms_win)),
             (Campaign, rule("the later term of a reply is adopted", terms::later_replies_win)),
-            (Victory, rule("a later term makes a follower", terms::later_terms_demote)),
+            (Safety(Election), rule("a later term makes a follower", terms::later_terms_demote)),
             (Campaign, rule("a candidate follows the leader of its term", terms::candidates_give_way)),
             (Campaign, rule("stale leaders change nothing", terms::stale_leaders_are_ignored)),
             // Shown as "votes go only to candidates in the voter's term".
-            (Vote, rule("a vote is for a candidate of its term", elections::vote_is_of_term)),
-            (Restriction, rule("election restriction", elections::vote_is_up_to_date)),
+            (Safety(Election), rule("a vote is for a candidate of its term", elections::vote_is_of_term)),
+            (Safety(Restriction), rule("election restriction", elections::vote_is_up_to_date)),
             // Shown as "a server that has not voted grants its vote to an up-to-date candidate".
             (Delay, rule("a free vote is given", elections::vote_is_given)),
-            (Victory, steps(p::leaders_were_candidates(self))),
-            (Vote, rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves)),
+            (Safety(Election), steps(p::leaders_were_candidates(self))),
+            (
+                Safety(Election),
+                rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves),
+            ),
             (Campaign, rule("a pre-vote comes first", campaigns::pre_vote_comes_first)),
             // Shown as "an election starts only after a timeout, a won pre-vote or a transfer".
             (Campaign, rule("an election has a cause", campaigns::election_has_cause)),
@@ -249,59 +276,65 @@ impl<N: Node + Inspect> Group<N> {
             (Delay, rule("a pre-vote request is answered", campaigns::pre_vote_is_answered)),
             (Delay, rule("a message from the leader postpones the election", campaigns::leader_postpones)),
             (Duty, rule("a replaced timer starts no election", campaigns::old_timers_are_ignored)),
-            (Victory, rule("only votes are counted", elections::counts_only_votes)),
+            (Safety(Election), rule("only votes are counted", elections::counts_only_votes)),
             // Shown as "a leader received a majority of votes".
-            (Victory, rule("a leader was elected", elections::leader_was_elected)),
-            (Vote, steps(p::one_vote_a_term::<N>())),
-            (Restart, restarts::persists_before_sending(self).about("persist")),
-            (Restart, restarts::crash_loses_nothing(self).about("persist recover")),
+            (Safety(Election), rule("a leader was elected", elections::leader_was_elected)),
+            (Safety(Election), steps(p::one_vote_a_term::<N>())),
+            (Safety(Disk), restarts::persists_before_sending(self).about("persist")),
+            (Safety(Disk), restarts::crash_loses_nothing(self).about("persist recover")),
             // The following rules trust the term of a snapshot.
             // Shown as "a snapshot's metadata matches the entries that it replaces".
-            (Snapshot, rule("a snapshot describes its entries", snapshots::describes_its_entries)),
-            (Append, rule("entries come from the leader", logs::entries_are_current)),
-            (Append, rule("only conflicts are removed", logs::removes_only_conflicts)),
+            (Safety(Disk), rule("a snapshot describes its entries", snapshots::describes_its_entries)),
+            (Safety(Log), rule("entries come from the leader", logs::entries_are_current)),
+            (Safety(Log), rule("only conflicts are removed", logs::removes_only_conflicts)),
             // Shown as "a follower's log matches the leader's".
-            (Append, rule("a log follows the leader's", logs::follows_leader)),
-            (Snapshot, rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)),
-            (Append, steps(p::leader_append_only::<N>())),
-            (Append, steps(p::entries_are_made_by_leaders::<N>())),
-            (Learn, steps(p::commit_index_never_decreases::<N>())),
-            (Append, steps(p::committed_entries_never_change::<N>())),
-            (OldTerm, steps(p::only_own_term_is_counted::<N>())),
-            (Count, rule("matchIndex was acknowledged", commits::match_index_is_known)),
+            (Safety(Log), rule("a log follows the leader's", logs::follows_leader)),
+            (Safety(Disk), rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)),
+            (Safety(Log), steps(p::leader_append_only::<N>())),
+            (Safety(Log), steps(p::entries_are_made_by_leaders::<N>())),
+            (Safety(Commit), steps(p::commit_index_never_decreases::<N>())),
+            (Safety(Log), steps(p::committed_entries_never_change::<N>())),
+            (Safety(Commit), steps(p::only_own_term_is_counted::<N>())),
+            (Safety(Commit), rule("matchIndex was acknowledged", commits::match_index_is_known)),
             // Shown as "only acknowledgments from the current term are counted".
-            (Count, rule("acknowledgments are of the term", commits::counts_own_term)),
+            (Safety(Commit), rule("acknowledgments are of the term", commits::counts_own_term)),
             // Shown as "a follower acknowledges only entries that it has".
-            (Count, rule("acknowledgments are true", commits::acknowledges_what_it_has)),
-            (Count, rule("a commit has a majority", commits::commit_has_majority)),
+            (Safety(Commit), rule("acknowledgments are true", commits::acknowledges_what_it_has)),
+            (Safety(Commit), rule("a commit has a majority", commits::commit_has_majority)),
             // Shown as "a follower commits only what a leader has committed".
-            (Learn, rule("followers commit what leaders did", commits::follower_commits)),
-            (Restart, rule("a restart commits nothing", commits::restart_commits_nothing).about("recover")),
-            (Learn, states(p::indexes_in_order::<N>())),
-            (Apply, steps(p::last_applied_never_decreases::<N>())),
-            (Snapshot, steps(p::snapshots_never_get_older::<N>())),
-            (Snapshot, states(p::snapshot_in_order::<N>())),
-            (Append, states(p::terms_grow_along_a_log::<N>())),
-            (Apply, rule("sessions are kept", snapshots::sessions_stay)),
-            (Apply, states(p::store_matches_log::<N>())),
+            (Safety(Commit), rule("followers commit what leaders did", commits::follower_commits)),
+            (
+                Safety(Disk),
+                rule("a restart commits nothing", commits::restart_commits_nothing).about("recover"),
+            ),
+            (Safety(Commit), states(p::indexes_in_order::<N>())),
+            (Safety(Store), steps(p::last_applied_never_decreases::<N>())),
+            (Safety(Disk), steps(p::snapshots_never_get_older::<N>())),
+            (Safety(Disk), states(p::snapshot_in_order::<N>())),
+            (Safety(Log), states(p::terms_grow_along_a_log::<N>())),
+            (Safety(Store), rule("sessions are kept", snapshots::sessions_stay)),
+            (Safety(Store), states(p::store_matches_log::<N>())),
             // Shown as "the store matches the applied log entries".
-            (Apply, rule("a store is the result of its entries", snapshots::store_matches_entries)),
-            (Apply, states(p::stores_agree::<N>())),
-            (Membership, states(p::newest_configuration_is_used::<N>())),
-            (Membership, rule("one change at a time", membership::one_change_at_a_time)),
-            (Membership, states(p::configurations_are_well_formed(self))),
-            (Membership, states(p::earlier_configurations_are_committed(self))),
+            (Safety(Store), rule("a store is the result of its entries", snapshots::store_matches_entries)),
+            (Safety(Store), states(p::stores_agree::<N>())),
+            (Safety(Commit), states(p::newest_configuration_is_used::<N>())),
+            (Safety(Commit), rule("one change at a time", membership::one_change_at_a_time)),
+            (Safety(Commit), states(p::configurations_are_well_formed(self))),
+            (Safety(Commit), states(p::earlier_configurations_are_committed(self))),
             // Shown as "changing the voters keeps the learners".
-            (Membership, rule("learners stay", membership::learners_stay)),
-            (Membership, steps(p::new_voters_have_caught_up(self))),
+            (Safety(Commit), rule("learners stay", membership::learners_stay)),
+            (Safety(Commit), steps(p::new_voters_have_caught_up(self))),
             // Shown as "a removed leader steps down only after C_new commits".
             (Campaign, rule("a leader leaves last", membership::leader_leaves_last)),
             (Campaign, states(p::only_voters_campaign(self))),
             // Shown as "a membership change is acknowledged only after it commits".
-            (Reply, rule("administrators are answered when committed", membership::answers_are_committed)),
-            (Reply, rule("a reply answers its request", clients::reply_is_fresh)),
-            (Reply, rule("writes are answered when committed", clients::write_is_committed)),
-            (Reply, rule("reads see earlier commits", clients::read_is_current)),
+            (
+                Safety(Reply),
+                rule("administrators are answered when committed", membership::answers_are_committed),
+            ),
+            (Safety(Reply), rule("a reply answers its request", clients::reply_is_fresh)),
+            (Safety(Reply), rule("writes are answered when committed", clients::write_is_committed)),
+            (Safety(Reply), rule("reads see earlier commits", clients::read_is_current)),
             // Shown as "a stale leader gets a reply with the higher term".
             (Delay, rule("stale leaders are told", terms::stale_leaders_are_told)),
             (Duty, rule("a request for a vote is handled", progress::vote_requests_are_handled)),

@@ -39,6 +39,11 @@ pub(super) fn named(message: &Value, words: &[&str]) -> Option<u64> {
         .find_map(|(name, part)| number(part).filter(|_| words.iter().any(|word| name.contains(word))))
 }
 
+/// The term of a message's sender, as the message has it. The terms of entries are in lists, which this does not search.
+pub(super) fn term(message: &Value) -> Option<u64> {
+    number(field(message, "term")?)
+}
+
 /// A field of a server, or of the structs in it.
 pub(super) fn field<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     let Value::Record { fields, .. } = value else { return None };
