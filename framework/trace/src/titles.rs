@@ -14,7 +14,7 @@ const RELEASED_LABS: [&str; 7] =
     ["pingpong", "clientserver", "primarybackup", "paxos", "raft", "shardedstore", "etcd"];
 
 /// The words before the title of the stage that fails, which may state the opposite of what happens in it.
-pub const EXPECTED: &str = "expected to pass";
+pub const EXPECTED: &str = "the failing stage";
 
 /// The way in which the names of a system are shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,8 +13,8 @@ use crate::diagnosis::{Diagnosis, short_name};
 /// A test that did not pass.
 pub(crate) type Failing<'a> = (&'a TestRecord, &'a Diagnosis);
 
-/// The explanation of each cause. Those of tests that need a part which may have been skipped are last. Those with a wrong step are first, then those that point at code, and among equals the one that loses
-/// most points. `has_events` says whether the events of the failures were printed.
+/// The explanation of each cause: first those with a wrong step, then those that point at code, and among equals the one that loses most
+/// points. Tests that need a part which may have been skipped come last. `has_events` says whether the events of the failures were printed.
 pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> Vec<Line> {
     let mut best = failing.to_vec();
     best.sort_by_key(|failing| rank(*failing));

@@ -363,7 +363,7 @@ fn the_trace_of_a_timeout_shows_the_command_that_is_not_answered() {
     let block = record.block.join(" ");
     let block = block.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(block.contains("server1 receives Ask(301) from client1"), "{block}");
-    assert!(block.contains("waiting: the command of client1 gets no further than event"), "{block}");
+    assert!(block.contains("waiting: client1 gets no answer. In event"), "{block}");
 }
 
 #[test]

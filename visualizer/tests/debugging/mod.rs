@@ -133,7 +133,7 @@ fn a_script_lists_the_messages_that_it_could_have_meant() {
 fn a_time_out_names_its_stage() {
     has_once(
         &Failure::of("t05").block,
-        &["stage 1, expected to pass: the scripted events", "although no handler hung"],
+        &["stage 1, the failing stage: the scripted events", "although no handler hung"],
     );
 }
 

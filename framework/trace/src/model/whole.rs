@@ -240,7 +240,7 @@ mod tests {
         assert_eq!(chapters(&file), "first first first next last last");
 
         let model = Model::whole(file);
-        assert_eq!([3, 4].map(|step| model.title_of(step).unwrap()), ["next", "expected to pass: last"]);
+        assert_eq!([3, 4].map(|step| model.title_of(step).unwrap()), ["next", "the failing stage: last"]);
         assert_eq!(model.title_after(3), model.title_of(4));
     }
 }

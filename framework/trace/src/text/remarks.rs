@@ -126,10 +126,10 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
         let fate = if may_be_ignored { "is lost or has no effect" } else { "does not arrive in this trace" };
         return match stall.ignored {
             Some(event) => format!(
-                "waiting: the command of {client} gets no further than event {event}, where {to} receives this from {from}, and at most repeats earlier messages: {text}"
+                "waiting: {client} gets no answer. In event {event}, {to} receives this from {from}, and sends nothing new: {text}"
             ),
             None => format!(
-                "waiting: the command of {client} gets no further than this message, which {from} sends {to} {sent}, and which {fate}: {text}"
+                "waiting: {client} gets no answer. The last message for its command, sent by {from} to {to} {sent}, {fate}: {text}"
             ),
         };
     }

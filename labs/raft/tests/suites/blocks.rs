@@ -27,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 13] = [
+const EXPLAINED: [(&str, &str, &str, &str); 17] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -85,6 +85,12 @@ const EXPLAINED: [(&str, &str, &str, &str); 13] = [
         "t20_search_shorter_log_of_the_same_term",
         "did not postpone the election of server3",
     ),
+    // The receiver cannot know better than the message.
+    ("naive+RefusesInTermZero", "part2", "t09_search_everyone_votes_again", "says term 0"),
+    ("naive+LeaderCampaigns", "part2", "t01_run_initial_election", "stops leading at its own timeout"),
+    // The follower that replaces a committed entry is right to obey its leader.
+    ("batching+ComparesLengths", "part3", "t11_run_constant_repartition", "whose log is"),
+    ("naive+IgnoresOptions", "part8", "t13_run_lagging_members", "This test needs snapshots (part 5)."),
 ];
 
 /// A case for each mistake.

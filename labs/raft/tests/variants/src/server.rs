@@ -350,7 +350,7 @@ impl Node for VariantServer {
                 server.apply(out);
             }
             match &mut server.phase {
-                Phase::Leader(_) => server.lead(out),
+                Phase::Leader(_) if server.variant.flaw != Flaw::LeaderCampaigns => server.lead(out),
                 Phase::Follower { missed } if *missed + 1 < PATIENCE => *missed += 1,
                 _ => server.stand(out),
             }

@@ -343,4 +343,8 @@ pub enum Flaw {
     IgnoresRefusals,
     /// Entries that leave a gap do not postpone an election.
     GapsDoNotPostpone,
+    /// The refusal of a stale leader's entries has term 0.
+    RefusesInTermZero,
+    /// A leader campaigns at its own timeout.
+    LeaderCampaigns,
 }

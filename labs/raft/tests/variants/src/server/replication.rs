@@ -120,7 +120,7 @@ impl VariantServer {
             if self.is_silent() {
                 return;
             }
-            let term = self.saved.term;
+            let term = if self.has(Flaw::RefusesInTermZero) { 0 } else { self.saved.term };
             out.push((
                 from,
                 Message::AppendReply { term, matches: false, index: prev, hint: prev, round: 0 },
