@@ -108,7 +108,7 @@ fn a_newcomer_implements_lab_0() {
     let (code, text) = copy.cargo("test --test pingpong");
     assert_eq!(code, Some(101), "{text}");
     assert!(text.contains("\nt01 ok "), "{text}");
-    assert!(text.contains("violated: clients got the expected results"), "{text}");
+    assert!(text.contains("expected: every client gets the right results"), "{text}");
     let first_guess = text.lines().skip_while(|line| !line.contains("places to look first")).nth(1);
     assert!(first_guess.is_some_and(|line| line.ends_with("in on_pong_reply")), "{text}");
     let command = text.lines().find_map(|line| line.trim().strip_prefix("next: cargo lab ")).unwrap();
@@ -121,7 +121,7 @@ fn a_newcomer_implements_lab_0() {
     // A search of its own.
     let (code, text) = copy.lab("search pingpong --pings 2");
     assert_eq!(code, Some(10), "{text}");
-    assert!(text.contains("violated: clients got the expected results"), "{text}");
+    assert!(text.contains("expected: every client gets the right results"), "{text}");
 
     // Mended: all points, and the archive says so.
     let mended = "if self.ping.as_ref().is_some_and(|ping| ping.0 == pong.0) { self.pong = Some(pong); }";

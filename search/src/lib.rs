@@ -54,7 +54,7 @@
 //! });
 //!
 //! let results = Query::new(Settings::default().invariant(one_leader)).run(&system)?.results;
-//! assert_eq!(results.verdict.to_string(), "violated: one leader: server1 and server2 both lead");
+//! assert_eq!(results.verdict.to_string(), "violated invariant; expected: one leader; but: server1 and server2 both lead");
 //! let events: Vec<String> = results.trace.unwrap().events.iter().map(|event| event.to_string()).collect();
 //! assert_eq!(events, ["server1's timer Election fires", "server2's timer Election fires"]);
 //! # Ok::<(), Box<dyn std::error::Error>>(())

@@ -61,7 +61,7 @@ fn the_demo_explains_the_mistake_within_one_screen() {
     // The commands that it suggests work.
     let (code, shown, err) = lab("demo", &["show", "target/traces/demo.json"]);
     assert_eq!((code, err.as_str()), (0, ""));
-    assert!(shown.starts_with("paxos demo: violated: agreement"), "{shown}");
+    assert!(shown.starts_with("paxos demo: violated invariant; expected: agreement"), "{shown}");
     let (code, again, _) = lab("demo", &["demo", "--trace", "mine.json"]);
     assert_eq!(code, 0);
     assert!(again.contains("cargo lab show mine.json"), "{again}");

@@ -274,5 +274,8 @@ fn a_pipe_gets_text() {
     let output = Command::new(env!("CARGO_BIN_EXE_viewer")).args(["show", trace]).output().unwrap();
     assert!(output.status.success());
     assert!(!output.stdout.contains(&0x1b) && output.stderr.is_empty());
-    assert!(String::from_utf8_lossy(&output.stdout).starts_with("register: violated: texts are kept"));
+    assert!(
+        String::from_utf8_lossy(&output.stdout)
+            .starts_with("register: violated invariant; expected: texts are kept")
+    );
 }

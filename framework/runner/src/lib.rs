@@ -59,10 +59,10 @@
 //! run.run_for(Duration::from_millis(50))?;
 //! run.network(|network| network.node(server, false));
 //! let failure = run.wait_for_clients(Duration::from_secs(1)).unwrap_err();
-//! // The reference's nodes: `all clients are done` did not hold within 1s: client1 has 20 of 100 results
+//! // The reference's nodes: timed out after 1s; expected: all clients are done; but: client1 has 20 of 100 results
 //! // (after 1.05s and 160 events, seed 7)
 //! let failure = failure.to_string();
-//! assert!(failure.starts_with("`all clients are done` did not hold within 1s: client1 has"), "{failure}");
+//! assert!(failure.starts_with("timed out after 1s; expected: all clients are done; but: client1 has"), "{failure}");
 //! assert!(failure.ends_with("seed 7)"), "{failure}");
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

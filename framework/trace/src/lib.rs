@@ -12,7 +12,7 @@
 //!
 //! let trace = trace::sample::violated();
 //! let lines = text::lines(&trace, &Layout::default());
-//! assert_eq!(lines[0], "violated: texts are kept: client1 wrote from-1, but server1 has from-2");
+//! assert_eq!(lines[0], "violated invariant; expected: texts are kept; but: client1 wrote from-1, but server1 has from-2");
 //! assert_eq!(lines[1], "5 events lead there (minimized from 7):");
 //! ```
 //!

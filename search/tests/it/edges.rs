@@ -443,7 +443,7 @@ fn limits_of_large_systems_are_refusals() {
         });
         search::bfs(&State::initial(&system).unwrap(), &settings.invariant(torn)).verdict.to_string()
     };
-    assert!(verdict(250, 15).starts_with("violated: whole"));
+    assert!(verdict(250, 15).starts_with("violated invariant; expected: whole"));
     insta::assert_snapshot!(verdict(250, 16), @"refused: on_timer(Phases) of server1 (Scripted): it calls `persist` 16 times, and a search of 250 nodes can crash it before at most 15 calls");
     insta::assert_snapshot!(verdict(251, 2), @"refused: the system has 251 nodes, and a search takes at most 250");
 }

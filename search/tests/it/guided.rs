@@ -281,7 +281,10 @@ fn a_regime_has_to_settle_after_healing() {
     };
     assert_eq!(verdict(200), Verdict::BudgetSpent(Budget::States));
     let unsettled = verdict(u64::MAX).to_string();
-    assert!(unsettled.starts_with("no progress: stable: the count never stays for 1s"), "{unsettled}");
+    assert!(
+        unsettled.starts_with("no progress; expected: stable; but: the count never stays for 1s"),
+        "{unsettled}"
+    );
 }
 
 #[test]

@@ -358,7 +358,7 @@ fn a_later_stage_knows_earlier_results() {
     let results = search::bfs(written.goal_state().unwrap(), &settings);
     assert_eq!(
         results.verdict.to_string(),
-        "violated: results are linearizable: client2 got Some(0) for Read, but after what the clients have seen so far \
+        "violated invariant; expected: results are linearizable; but: client2 got Some(0) for Read, but after what the clients have seen so far \
          only Some(1) is possible"
     );
     let random = search::random_dfs(&start, &settings, RandomDfs { seed: 1, probes: Some(200) });

@@ -89,7 +89,10 @@ fn a_history_survives_crashes() {
             assert!(!report.omissions.iter().any(Omission::is_suspicious));
         }
         for report in everywhere(&Query::new(settings.clone().crashes(1).restarts(1)), links) {
-            assert_eq!(report.headline(), "violated: one vote: the history is {server1, server2}");
+            assert_eq!(
+                report.headline(),
+                "violated invariant; expected: one vote; but: the history is {server1, server2}"
+            );
             assert_eq!(report.results.trace.unwrap().events.len(), 6);
         }
     }

@@ -142,11 +142,11 @@ fn step_invariants_come_before_monitors_and_those_before_invariants() {
         HistoryVariable::new((), |(), _| {}).invariant("monitor", |(), view| (count(view) < 2).into());
     let settings =
         Settings::default().invariant(Predicate::holds("state", |view| count(view) < 2)).monitor(monitor);
-    assert!(first(&settings).starts_with("violated: monitor"));
+    assert!(first(&settings).starts_with("violated invariant; expected: monitor"));
 
     let settings = settings.step_invariant(StepPredicate::new("step", |step| (count(step.after) < 2).into()));
     assert_eq!(
         first(&settings),
-        "violated: step: `step` does not hold (in the step: server1 receives Add from server1)"
+        "violated invariant; expected: step; but: it does not hold (in the step: server1 receives Add from server1)"
     );
 }

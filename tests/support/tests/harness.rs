@@ -537,7 +537,7 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
 fn the_trace_of_a_wrong_result_ends_at_that_result() {
     let record = record(37);
     assert_eq!(record.steps, Some(6));
-    assert!(record.block.concat().contains("the bug shows in event 6"), "{:#?}", record.block);
+    assert!(record.block.concat().contains("receives in event 6"), "{:#?}", record.block);
 }
 
 #[test]

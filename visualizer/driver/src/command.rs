@@ -231,7 +231,7 @@ mod tests {
         let here = folder();
         let (code, out, err) = run_in(here.path(), "search --clients 2");
         assert_eq!((code, err.as_str()), (10, ""));
-        assert!(out.starts_with("violated: texts are kept: client"), "{out}");
+        assert!(out.starts_with("violated invariant; expected: texts are kept; but: client"), "{out}");
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-violated.json")).unwrap();
         assert_eq!(trace.verdict.name, "texts are kept");
@@ -603,7 +603,7 @@ mod tests {
         let here = folder();
         let (code, out, err) = run_in(here.path(), "search --livelock --mood fickle --clients 2");
         assert_eq!((code, err.as_str()), (18, ""), "{out}");
-        insta::assert_snapshot!(out.lines().next().unwrap(), @r#"livelock: all writers are done: not reached while the last 4 events repeat forever; `all writers are done` does not hold; a duplicate of Write { text: "from-2" } from client2 to server1 would have an effect, but the network need not deliver one"#);
+        insta::assert_snapshot!(out.lines().next().unwrap(), @r#"livelock; expected: all writers are done; but: the last 4 events repeat forever, and `all writers are done` does not hold; a duplicate of Write { text: "from-2" } from client2 to server1 would have an effect, but the network need not deliver one"#);
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-livelock.json")).unwrap();
         assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 4));

@@ -45,7 +45,7 @@
 //! assert!(!report.is_ok());
 //!
 //! let text = report.to_string();
-//! assert!(text.starts_with("violated: no coins are created"));
+//! assert!(text.starts_with("violated invariant; expected: no coins are created"));
 //! assert!(text.contains("
 //! 2 events lead there:
 //!  1. bob receives Pay(10) from alice

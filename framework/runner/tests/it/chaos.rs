@@ -66,7 +66,7 @@ fn finds_the_same_first_seed_and_schedule_with_any_number_of_threads() {
         assert!(!forgetful(Saves::Never, first.seed(), &less).is_err_and(same));
     }
     insta::assert_snapshot!(first, @r"
-`counts grow` is violated: a count came again (after 157.474386ms and 342 events, seed 5)
+violated invariant; expected: counts grow; but: a count came again (after 157.474386ms and 342 events, seed 5)
 It fails with 2 of the schedule's 17 actions:
   62.612033ms: crash server1
   142.182023ms: restart server1
@@ -94,7 +94,7 @@ fn repeats_without_schedules() {
             run.wait_for_clients(secs(1)).map(drop)
         })
         .unwrap_err();
-    insta::assert_snapshot!(failure, @"`all clients are done` did not hold within 1s: client1 has 0 of 3 results (after 1s and 33 events, seed 9)");
+    insta::assert_snapshot!(failure, @"timed out after 1s; expected: all clients are done; but: client1 has 0 of 3 results (after 1s and 33 events, seed 9)");
     assert!(failure.schedule().is_none() && failure.shrunk().is_none());
 }
 

@@ -145,7 +145,7 @@ fn a_violation_ends_with_the_event_that_causes_it() {
         if bad.pings < 3 { Outcome::holds() } else { Outcome::fails("third").blaming(address, "pings") }
     });
     let failure = fail(How::WrongText, settings().invariant(never.clone()));
-    insta::assert_snapshot!(failure, @"`few pings` is violated: third (after 20ms and 7 events, seed 7)");
+    insta::assert_snapshot!(failure, @"violated invariant; expected: few pings; but: third (after 20ms and 7 events, seed 7)");
     assert_eq!(failure.trace().len(), 7);
     let FailureKind::Violated { outcome, of_step: false, .. } = failure.kind() else { panic!("{failure}") };
     assert_eq!(outcome.blame()[0].to_string(), "server1.pings");
@@ -189,7 +189,7 @@ fn steps_are_checked_with_the_state_before() {
     });
     let mut run = Run::new(&counters(1, Saves::Never, 50), self::settings().step_invariant(few)).unwrap();
     let failure = run.run_for(secs(10)).unwrap_err();
-    insta::assert_snapshot!(failure, @"`no reply after the third` is violated: server1 sends the fourth (after 28ms and 7 events, seed 7)");
+    insta::assert_snapshot!(failure, @"violated invariant; expected: no reply after the third; but: server1 sends the fourth (after 28ms and 7 events, seed 7)");
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn a_run_continues_after_a_wait_that_timed_out() {
     let mut run = Run::new(&pingpong(2, 3), settings()).unwrap();
     run.network(|network| network.link(Address::client(2), SERVER, false));
     let failure = run.wait_for_clients(secs(2)).unwrap_err();
-    insta::assert_snapshot!(failure, @"`all clients are done` did not hold within 2s: client2 has 0 of 3 results (after 2s and 209 events, seed 7)");
+    insta::assert_snapshot!(failure, @"timed out after 2s; expected: all clients are done; but: client2 has 0 of 3 results (after 2s and 209 events, seed 7)");
     run.network(|network| network.heal());
     run.wait_for_clients(secs(2)).unwrap();
 }

@@ -30,7 +30,7 @@ fn crashing(saves: Saves, seed: u64, schedule: Schedule) -> Result<Run, Failure>
 fn a_crash_loses_what_was_not_saved() {
     let crash = || Schedule::new().at(ms(100), Action::Crash(SERVER)).at(ms(150), Action::Restart(SERVER));
     let failure = crashing(Saves::Never, 1, crash()).unwrap_err();
-    assert!(failure.to_string().contains("`counts grow` is violated"), "{failure}");
+    assert!(failure.to_string().contains("violated invariant; expected: counts grow;"), "{failure}");
     for seed in 0..20 {
         crashing(Saves::BeforeReply, seed, crash()).unwrap();
         // Between handlers, even a state that is saved too late has been saved.
@@ -65,7 +65,7 @@ fn a_crash_in_a_handler_finds_a_save_that_is_too_late() {
     for seed in 0..20 {
         crashing(Saves::BeforeReply, seed, crash()).unwrap();
         let failure = crashing(Saves::AfterReply, seed, crash()).unwrap_err();
-        assert!(failure.to_string().contains("`counts grow` is violated"), "{failure}");
+        assert!(failure.to_string().contains("violated invariant; expected: counts grow;"), "{failure}");
         let trace = failure.trace().to_string();
         assert!(trace.contains("and it crashes just before it persists"), "{trace}");
     }

@@ -81,7 +81,9 @@ fn appends_are_linearizable_unless_one_is_executed_twice() {
         assert!(judge(&key_value(4, &workload), seed).is_ok());
         let failure = judge(&forgetful, seed).unwrap_err();
         assert!(
-            failure.to_string().starts_with("`results are linearizable` is violated: client"),
+            failure
+                .to_string()
+                .starts_with("violated invariant; expected: results are linearizable; but: client"),
             "{failure}"
         );
     }

@@ -35,7 +35,7 @@ fn a_rate_limited_client_pauses_between_its_commands() {
     // The run does not wait for a client with an endless workload.
     assert_eq!(run.wait_for_clients(secs(1)).unwrap(), secs(30));
     let error = run.wait_for(&clients_done(), secs(1)).unwrap_err();
-    insta::assert_snapshot!(error, @"`all clients are done` did not hold within 1s: client1 has 310 of endless results (after 31s and 1240 events, seed 3)");
+    insta::assert_snapshot!(error, @"timed out after 1s; expected: all clients are done; but: client1 has 310 of endless results (after 31s and 1240 events, seed 3)");
     assert_eq!(run.now(), secs(31));
 }
 

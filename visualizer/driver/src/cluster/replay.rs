@@ -317,7 +317,7 @@ mod tests {
         let (code, out, err) = command(here.path(), "replay --run bad --trace t.json");
         assert_eq!((code, err.as_str()), (10, ""), "{out}");
         assert!(
-            out.starts_with("violated: texts are kept: client1 wrote from-1, but server1 has from-2\n"),
+            out.starts_with("violated invariant; expected: texts are kept; but: client1 wrote from-1, but server1 has from-2\n"),
             "{out}"
         );
         let (code, _, err) = command(here.path(), "replay --run nowhere");

@@ -39,7 +39,7 @@ fn protocols_that_need_order_fail_without_it_in_real_steps() {
         let check = check(name, size, Links::AtMostOnce);
         for check in [check.clone().reduce(), check.auto()] {
             let report = check.run();
-            assert!(report.to_string().contains("violated: in order"), "{report}");
+            assert!(report.to_string().contains("violated invariant; expected: in order"), "{report}");
             let trace = report.results.trace.as_ref().unwrap();
             let states = search::replay(trace, &Settings::default().delivery).unwrap();
             assert_eq!(states.len(), trace.events.len() + 1);
