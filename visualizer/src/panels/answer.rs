@@ -13,7 +13,7 @@ const REMARK_LINES: usize = 2;
 pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<Line> {
     let Some(explanation) = session.explanation() else { return Vec::new() };
     let heading =
-        Line::of(Role::Bad, "error: ").with(Role::Strong, trace::text::one_line(&explanation.sentence));
+        Line::of(Role::Bad, "error: ").with(Role::Strong, trace::text::one_line(explanation.brief()));
     let mut lines = style.wrapped_to(&heading, "error: ".len(), HEADING_LINES);
     if let Some(place) = explanation.places.first().or(explanation.handler.as_ref()) {
         lines.push(

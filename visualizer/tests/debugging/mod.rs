@@ -99,12 +99,10 @@ fn a_failing_branch_exits_with_10_if_its_stage_allows_it() {
 #[test]
 fn a_block_has_the_prints_and_the_places_of_its_events() {
     let block = Failure::of("t01").block;
-    let send = format!("--> {}, in add", place("ctx.send"));
     let handler = format!("handler of event 3: {}, in on_message", place("fn on_message"));
-    has_once(
-        &block,
-        &["adding to", "| adding to 1\n", "] self.total = 2\n", &send, "^ event 3 sends Total", &handler],
-    );
+    has_once(&block, &["adding to", "| adding to 1\n", "] self.total = 2\n", &handler]);
+    assert!(!block.contains("-->"), "without counters, only the handler is named: {block}");
+
     let panic = format!("--> {}, in add", place("assert!"));
     has_once(&Failure::of("t03").block, &["| adding to 3\n", "too\n       many", "^ event 8 panics", &panic]);
 }
@@ -133,7 +131,7 @@ fn a_script_lists_the_messages_that_it_could_have_meant() {
 fn a_time_out_names_its_stage() {
     has_once(
         &Failure::of("t05").block,
-        &["stage 1, the failing stage: the scripted events", "although no handler hung"],
+        &["stage 1, titled \"the scripted events\"", "although no handler hung"],
     );
 }
 

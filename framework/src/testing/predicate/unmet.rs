@@ -20,9 +20,12 @@ pub struct Unmet<'a> {
 }
 
 impl<'a> Unmet<'a> {
+    /// The verdict of an invariant.
+    pub const VIOLATED: &'static str = "violated invariant";
+
     /// The sentence for an invariant.
     pub fn violated(invariant: &'a str, reason: &'a str) -> Self {
-        Self { verdict: "violated invariant", expected: invariant, but: reason }
+        Self { verdict: Self::VIOLATED, expected: invariant, but: reason }
     }
 
     /// Splits such a sentence.

@@ -214,8 +214,8 @@ mod tests {
         let model = Model::new(sample::different_entries());
         let why = model.why();
         insta::assert_snapshot!(blamed(&why), @r"
-        server2: saved.term 5, saved.vote None, commit 1, more, since 16
-        server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
+        server2: saved.term 5, saved.vote None, commit 1, and more, since 16
+        server1: commit 1, applied 1, phase.progress[server3].next 2, and more, since 14
         ");
         insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"VariantServer has no field `commit_index` or `log`, so this shows the field that changed last");
         // Server2 got its entry at step 4, and server1 its own by step 12; neither depends on the other.
@@ -248,11 +248,11 @@ mod tests {
         VariantServer has no field `slots[0].term`, so this shows `saved.slots[0].term`
         ");
         insta::assert_snapshot!(blaming(&["term", "role"]), @r"
-        server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
+        server1: commit 1, applied 1, phase.progress[server3].next 2, and more, since 14
         VariantServer has no field `role` or `term`, so this shows the field that changed last
         ");
         insta::assert_snapshot!(blaming(&["saved.vote", "saved.nothing", ""]), @r#"
-        server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
+        server1: commit 1, applied 1, phase.progress[server3].next 2, and more, since 14
         server1.saved = Saved { term: 5, vote: Some(server1), slots: [Slot { term: 5, command: Some(AmoCommand { client: client1, sequence: 1, command: Append { key: "k", value: "client1" } }) }], commit: 0 }, since 12
         server1.saved.vote = Some(server1), since 5
         VariantServer has no field `saved.nothing`, so this shows `saved`

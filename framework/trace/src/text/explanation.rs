@@ -253,6 +253,12 @@ impl Explanation {
         self
     }
 
+    /// The first sentence for a small screen: `expected: agreement; but: …`.
+    #[doc(hidden)]
+    pub fn brief(&self) -> &str {
+        self.sentence.strip_prefix(&format!("{}; ", Unmet::VIOLATED)).unwrap_or(&self.sentence)
+    }
+
     /// The first sentence, in lines of at most `width` columns.
     pub fn heading(&self, width: usize) -> Vec<Line> {
         labelled(ERROR, &self.sentence, width)

@@ -77,6 +77,8 @@ pub struct Group<N> {
     servers: Arc<[(Address, N)]>,
     /// The configuration in force as long as no log has one.
     bootstrap: Configuration,
+    /// Whether the system has nothing but these servers.
+    is_alone: bool,
 }
 
 /// A server as properties judge it. A `Cow` would be as large as a server, and costly to move.
@@ -113,7 +115,7 @@ impl<N: Node + Inspect> Group<N> {
             })
             .collect();
         let bootstrap = Configuration::of(servers.iter().map(|(address, _)| *address));
-        Self { servers, bootstrap }
+        Self { is_alone: servers.len() == system.len(), servers, bootstrap }
     }
 
     /// Returns the same servers, of which only these are members at first; the others wait to be added.

@@ -88,8 +88,13 @@ const EXPLAINED: [(&str, &str, &str, &str); 17] = [
     // The receiver cannot know better than the message.
     ("naive+RefusesInTermZero", "part2", "t09_search_everyone_votes_again", "says term 0"),
     ("naive+LeaderCampaigns", "part2", "t01_run_initial_election", "stops leading at its own timeout"),
-    // The follower that replaces a committed entry is right to obey its leader.
-    ("batching+ComparesLengths", "part3", "t11_run_constant_repartition", "whose log is"),
+    // The later leader is right to replace the entry.
+    (
+        "naive+CountsOldTerms",
+        "part3",
+        "t18_search_figure8_lost",
+        "error: server1, leader in term 3, committed index 1",
+    ),
     ("naive+IgnoresOptions", "part8", "t13_run_lagging_members", "This test needs snapshots (part 5)."),
 ];
 
@@ -115,7 +120,16 @@ fn takes_one_screen(_: &str, Ran { records, printed, .. }: &Ran) -> Result<(), F
     let (tests, summary) = printed.split_once("\npoints: ").ok_or_else(|| printed.clone())?;
     let (_, explanation) = summary.split_once("\nerror: ").ok_or_else(|| printed.clone())?;
     assert_eq!(tests.matches("\nerror: ").count(), 1, "{printed}");
-    assert!(records.iter().filter(|record| record.trace.is_some()).count() > 1, "{printed}");
+
+    let failures = Vec::from_iter(records.iter().filter(|record| record.trace.is_some()));
+    assert!(failures.len() > 1, "{printed}");
+    for block in failures.iter().map(|record| record.block.join("\n")) {
+        assert!(
+            block.contains("whose log was behind its own") && !block.contains("also, in event"),
+            "{block}"
+        );
+    }
+
     assert!(
         !explanation.contains("\nerror: ") && rows(explanation) <= 50 && rows(printed) <= 130,
         "{printed}"

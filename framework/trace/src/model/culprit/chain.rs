@@ -341,7 +341,7 @@ mod tests {
             ("bfs".to_owned(), "stuck".to_owned(), 0);
         file.set_test(Some(crate::file::TestOrigin::default()));
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
-        assert!(said.contains("in event 3, and which is lost or has no effect: Request"), "{said}");
+        assert!(said.contains("in event 3, is lost or has no effect: Request"), "{said}");
     }
 
     #[test]

@@ -103,7 +103,7 @@ fn last_changes(model: &Model, node: usize, step: usize) -> String {
         })
         .collect();
     if changes.len() > CHANGES_MAX {
-        texts.push("more".to_owned());
+        texts.push("and more".to_owned());
     }
     texts.join(", ")
 }

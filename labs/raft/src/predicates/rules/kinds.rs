@@ -49,13 +49,18 @@ const OF_CAMPAIGNS: [&str; 3] = [
 ];
 
 impl Kind {
-    pub(super) fn bearing(self, symptom: Symptom<'_>) -> Bearing {
+    /// `is_alone` says that the servers have no clients, as in part 2.
+    pub(super) fn bearing(self, symptom: Symptom<'_>, is_alone: bool) -> Bearing {
         let property = if let Symptom::Violation(property) = symptom { property } else { "" };
         let last_layer = last_layer_of(property);
 
         match self {
             // Membership changes and snapshots let later parts act on earlier ones.
             Self::Safety(layer) if last_layer.is_some_and(|last| layer > last) => Bearing::Possible,
+            // Elections need no commits, so their methods of `Inspect` may be unwritten.
+            Self::Safety(layer) if is_alone && layer >= Layer::Commit && symptom == Symptom::Stall => {
+                Bearing::Possible
+            }
             Self::Safety(_) => Bearing::Likely,
             Self::Campaign | Self::Delay if OF_CAMPAIGNS.contains(&property) => Bearing::Likely,
             Self::Delay | Self::Duty if last_layer.is_some() || symptom == Symptom::Fault => {
@@ -107,7 +112,7 @@ mod tests {
     use super::*;
 
     fn bearing(kind: Kind, property: &str) -> Bearing {
-        kind.bearing(Symptom::Violation(property))
+        kind.bearing(Symptom::Violation(property), false)
     }
 
     #[test]
@@ -117,13 +122,13 @@ mod tests {
             assert_eq!(bearing(wrong_vote, property), Bearing::Likely, "{property}");
         }
         assert_eq!(bearing(wrong_vote, "election safety"), Bearing::Possible);
-        assert_eq!(wrong_vote.bearing(Symptom::Stall), Bearing::Likely);
+        assert_eq!(wrong_vote.bearing(Symptom::Stall, false), Bearing::Likely);
     }
 
     #[test]
     fn a_delay_violates_no_safety_property() {
         assert_eq!(bearing(Kind::Delay, "state machine safety"), Bearing::Unrelated);
         assert_eq!(bearing(Kind::Duty, "a property of one scenario"), Bearing::Possible);
-        assert_eq!(Kind::Duty.bearing(Symptom::Stall), Bearing::Likely);
+        assert_eq!(Kind::Duty.bearing(Symptom::Stall, false), Bearing::Likely);
     }
 }

@@ -356,7 +356,10 @@ impl<N: Node + Inspect> Group<N> {
         ];
 
         let mut rules = vec![rule("the methods of Inspect are written", unwritten::inspect_is_written)];
-        rules.extend(of_protocol.map(|(kind, rule)| rule.leading_to(move |symptom| kind.bearing(symptom))));
+        let is_alone = self.is_alone;
+        for (kind, rule) in of_protocol {
+            rules.push(rule.leading_to(move |symptom| kind.bearing(symptom, is_alone)));
+        }
         rules.extend([
             Rule::of_verdict("term, vote and log are persisted").about("persist recover"),
             Rule::of_verdict("snapshots are persisted").about("persist recover"),
