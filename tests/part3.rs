@@ -47,7 +47,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 2,
                 "each_entry_is_sent_once",
-                "A leader sends an entry to a follower that acknowledges it, and then no more",
+                "A leader does not send an entry again to a follower that has acknowledged it",
                 runs::each_entry_is_sent_once::<D>,
             )
             .points(3),
@@ -137,7 +137,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 12,
                 "constant_repartition",
-                "The same while messages are lost, duplicated and delayed",
+                "Clients soon get correct results while five servers are repeatedly partitioned, and messages are lost, duplicated and delayed",
                 runs::unreliable_repartition::<D>,
             )
             .points(5),
@@ -161,7 +161,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 14,
                 "two_commands",
-                "Two commands are stored, committed and applied in turn, and nearby states are safe",
+                "Two commands are stored, committed and applied in turn, and other orders of the next events are safe too",
                 searches::two_commands::<D>,
             )
             .points(10)
@@ -254,7 +254,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 22,
                 "acknowledgments_of_an_earlier_term",
-                "A follower may no longer have the entries that it acknowledged in an earlier term",
+                "Acknowledgments from an earlier term do not count towards a commit",
                 leaders::old_acknowledgments::<D>,
             )
             .points(6)

@@ -70,7 +70,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 5,
                 "figure8_crashes",
-                "The same while messages are lost, duplicated and delayed",
+                "Every command is executed once while leaders repeatedly crash, and messages are lost, duplicated and delayed",
                 runs::figure8_unreliable::<D>,
             )
             .points(8),

@@ -45,7 +45,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
             Test::search(
                 48,
                 "guided_with_all_options",
-                "The same with snapshots, reads, pre-vote, check-quorum and transfers",
+                "Generated systems are safe and make progress with snapshots, reads, pre-vote, check-quorum and transfers",
                 guided::changes::<D, true>,
             )
             .points(2)
@@ -200,7 +200,7 @@ fn small<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 16,
                 "only_one_can_finish",
-                "From {1} to {2}: server1 crashes, and must win once more, first with its own vote, then without",
+                "From {1} to {2}: server1 crashes and must be elected again; its own vote counts under C_old,new, but not under C_new",
                 tiny::only_one_can_finish::<D>,
             )
             .points(5)
@@ -292,7 +292,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 24,
                 "voter_without_knowing",
-                "A server that does not know that it is a voter votes, but does not start an election",
+                "A server that has not yet learned that it is a voter grants votes, but starts no election",
                 quorums::a_voter_without_knowing::<D>,
             )
             .points(4)
@@ -367,7 +367,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 31,
                 "replace_group",
-                "From {1,2,3} to {4,5,6}, stage by stage",
+                "From {1,2,3} to {4,5,6}: each stage of the change is safe and completes",
                 leaders::the_whole_group_is_replaced::<D>,
             )
             .points(4)
@@ -388,7 +388,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 33,
                 "removed_are_ignored",
-                "A removed server that does not know it does not change the terms of others",
+                "A server that is unaware of its removal does not change the terms of others",
                 leaders::removed_servers_are_ignored::<D>,
             )
             .points(2)
@@ -398,7 +398,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 34,
                 "removed_ask_first",
-                "The same with pre-votes",
+                "With pre-votes, a server that is unaware of its removal does not change the terms of others",
                 leaders::removed_servers_ask_first::<D>,
             )
             .points(2)
@@ -473,19 +473,19 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 41,
                 "one_added_one_removed",
-                "Two leaders change the group, only one of them successfully: one adds, one removes",
+                "One leader adds a server and another removes one; only one of the changes succeeds",
                 history::one_added_one_removed::<D>,
             )
             .points(2)
             .states(1_000_000),
         )
         .test(
-            Test::search(42, "two_added", "The same, when both add a server", history::two_added::<D>)
+            Test::search(42, "two_added", "Two leaders each add a server; only one of the changes succeeds", history::two_added::<D>)
                 .points(2)
                 .states(1_000_000),
         )
         .test(
-            Test::search(43, "two_removed", "The same, when both remove a server", history::two_removed::<D>)
+            Test::search(43, "two_removed", "Two leaders each remove a server; only one of the changes succeeds", history::two_removed::<D>)
                 .points(2)
                 .states(1_000_000),
         )
@@ -513,7 +513,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 46,
                 "random",
-                "Two changes, two clients and a crash on random walks",
+                "Random walks with two changes, two clients and a crash are safe",
                 history::random::<D>,
             )
             .points(2)

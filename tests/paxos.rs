@@ -37,7 +37,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 32,
                 "guided_with_crashes",
-                "The same while servers crash and restart, for courses that want it",
+                "Generated systems are safe and make progress while servers crash and restart (optional)",
                 guided::replication::<D, 6>,
             )
             .states(100_000),
@@ -202,7 +202,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 18,
                 "constant_repartition",
-                "The same while messages are lost, duplicated and delayed",
+                "No client waits long while five servers are repeatedly partitioned, and messages are lost, duplicated and delayed",
                 runs::unreliable_repartition::<D>,
             )
             .points(30),
@@ -211,7 +211,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 19,
                 "constant_repartition_full_throughput",
-                "The same while every client sends its next command at once",
+                "No client waits long under partitions and lost messages, even if every client sends its next command at once",
                 runs::full_throughput::<D>,
             )
             .points(30),
@@ -224,7 +224,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 20,
                 "single_client_simple_operations",
-                "Three commands are chosen in turn, lost messages are sent again, and nearby states are safe",
+                "Three commands are chosen in turn, lost messages are sent again, and other orders of the next events are safe too",
                 searches::simple_operations::<D>,
             )
             .points(20)

@@ -68,8 +68,8 @@ pub(crate) fn each_entry_is_sent_once<D: Design + Default>(test: &mut RunTest) -
     let once = 2 * u64::from(VALUE) * entries;
     check!(
         bytes * 2 < once * 5,
-        "the leader sent {bytes} bytes for {entries} entries of {VALUE} bytes; to send each to both followers once takes \
-         {once}, and some may be sent again before they are acknowledged, but not all of them repeatedly"
+        "the leader sent {bytes} bytes for {entries} entries of {VALUE} bytes each. Sending each entry once to both followers takes \
+         {once} bytes, and the limit is 2.5 times that"
     );
     Ok(())
 }

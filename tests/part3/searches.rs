@@ -65,7 +65,7 @@ pub(crate) fn two_commands<D: Design + Default>(search: &mut SearchTest) -> Resu
     let all = || only(&[S1, S2, S3, C1], &[S1, C1]);
     let done = script.reach("the client is done", all(), clients_done(), &first)?;
     script.some("every state near the first commit", only(&[S1, S2, S3, C1], &[]), 100_000, &first)?;
-    // Shown as "explore nearby states".
+    // Shown as "other orders of the next events".
     script.stage("around it", |_| {}, 2).prune(clients_done()).bounded(500_000).from(&first)?;
     search.stage("every state near the start").prune(term_above::<D::Server>(2)).to_depth(9).from(&start)?;
     Ok(done)

@@ -43,7 +43,7 @@ pub(crate) fn a_change_commits<D: Reconfigurable + Default>(
         .from(&without_pending(&told))?;
     let net = only(&[S1, S2, S4, C1], &[S1, C1]);
     let done = script.reach("three of four execute commands", net, client_done(C1), &told)?;
-    // Shown as "explore nearby states".
+    // Shown as "other orders of the next events".
     script.some("around it", only(&[S1, S2, S3, S4, A1, C1], &[S1]), 60_000, &entered)?;
 
     gaps::commands_around_a_change::<D>(search)?;

@@ -16,7 +16,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::search(
                 26,
                 "guided_with_crashes",
-                "The same while servers crash and restart",
+                "Generated systems are safe and make progress while servers crash and restart",
                 drawn::<D, 6>,
             )
             .points(5)

@@ -50,7 +50,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::search(
                 14,
                 "random_with_three_servers",
-                "The same holds if each group has three servers",
+                "Results are linearizable on random walks while groups of three servers join and leave",
                 t14::<D>,
             )
             .points(10),

@@ -43,7 +43,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::search(
                 12,
                 "random_with_three_servers",
-                "The same holds if each group has three servers",
+                "No client sees a partial transaction on random walks with groups of three servers",
                 t12::<D>,
             )
             .points(10),

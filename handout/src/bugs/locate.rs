@@ -31,6 +31,9 @@ const BUGS_MIN: usize = 20;
 /// The greatest distance of a ranked line from the patch.
 const NEAR: usize = 2;
 
+/// The end of the subject of a listed line that runs if the node restarts after the named event.
+const OF_RESTART: &str = "in a restart after it";
+
 /// The output of `lab locate --json`.
 #[derive(Default, Deserialize)]
 struct Answer {
@@ -48,6 +51,7 @@ struct Answer {
 struct Site {
     file: String,
     line: usize,
+    subject: String,
 }
 
 /// The breaches of rules that a trace records.
@@ -77,6 +81,8 @@ struct Located {
     /// Whether the reference first differs in the named event; `None` if it does the same in all events.
     is_first_difference: Option<bool>,
     has_function: bool,
+    /// Whether a listed line of the patched function runs in a restart after the event. A rule about durability judges both together.
+    has_restart: bool,
     has_line: bool,
     has_earlier_breach: bool,
 }
@@ -164,7 +170,9 @@ impl Seeded<'_> {
             Answer::default()
         };
 
+        let of_restart = answer.places.iter().filter(|site| site.subject.ends_with(OF_RESTART));
         let located = Located {
+            has_restart: ran_patch(of_restart, self.bug, self.reference, &self.tree)?,
             is_violation: record.cause.as_deref() == Some("violated"),
             is_first_difference: answer.first_difference.map(|wrong| answer.event == Some(wrong)),
             has_function: ran_patch(&answer.functions, self.bug, self.reference, &self.tree)?,
@@ -179,7 +187,11 @@ impl Seeded<'_> {
                 number(answer.event),
                 number(answer.first_difference)
             ),
-            format!("function {}", if located.has_function { "ran" } else { "DID NOT RUN" }),
+            match (located.has_function, located.has_restart) {
+                (true, _) => "function ran".to_owned(),
+                (false, true) => "function ran in the restart".to_owned(),
+                (false, false) => "function DID NOT RUN".to_owned(),
+            },
             format!("line {}", if located.has_line { "found" } else { "not found" }),
         ];
         parts.extend(breaches.wrong.iter().map(|wrong| format!("rule `{}`", wrong.rule)));
@@ -204,7 +216,7 @@ fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
 
 /// Whether one of the ranked lines is near the patch.
 fn is_near(places: &[Site], bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
-    for Site { file, line } in places {
+    for Site { file, line, .. } in places {
         if bug.patch.paths().any(|patched| patched == file)
             && near_changes(reference.text(file)?, tree.text(file)?, NEAR).contains(line)
         {
@@ -215,8 +227,13 @@ fn is_near(places: &[Site], bug: &Bug, reference: &Tree, tree: &Tree) -> Result<
 }
 
 /// Whether one of the functions that ran in the named event has a line of the patch.
-fn ran_patch(functions: &[Site], bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
-    for Site { file, line } in functions {
+fn ran_patch<'a>(
+    functions: impl IntoIterator<Item = &'a Site>,
+    bug: &Bug,
+    reference: &Tree,
+    tree: &Tree,
+) -> Result<bool> {
+    for Site { file, line, .. } in functions {
         if bug.patch.paths().any(|patched| patched == file)
             && is_patched(reference.text(file)?, tree.text(file)?, *line)?
         {
@@ -278,9 +295,10 @@ fn summarize(all: &[Located], bugs: usize) -> bool {
     for (traces, noun) in [(&violations, "violation"), (&others, "other failure")] {
         let number = |is: fn(&Located) -> bool| traces.iter().filter(|it| is(it)).count();
         say(format!(
-            "{}: the function ran in {}, the event is the first difference in {} of {}, and a ranked line is near in {}",
+            "{}: the function ran in {} and in the restart of {} more, the event is the first difference in {} of {}, and a ranked line is near in {}",
             count(traces.len(), noun),
             number(|it| it.has_function),
+            number(|it| it.has_restart && !it.has_function),
             number(|it| it.is_first_difference == Some(true)),
             number(|it| it.is_first_difference.is_some()),
             number(|it| it.has_line),
@@ -294,7 +312,7 @@ fn summarize(all: &[Located], bugs: usize) -> bool {
     ));
     say(format!("of {BUGS_MIN} bugs or more, the function must run in {TARGET} % of the violations"));
 
-    let ran = violations.iter().filter(|it| it.has_function).count();
+    let ran = violations.iter().filter(|it| it.has_function || it.has_restart).count();
     passed_over == 0 && (bugs < BUGS_MIN || ran * 100 >= violations.len() * TARGET)
 }
 

@@ -180,10 +180,11 @@ fn a_livelock_has_a_minimal_prefix_and_a_real_cycle() {
 #[test]
 fn a_stall_without_a_cycle_names_what_repeats() {
     let (reason, round, ..) = stall(Bug::CountsDuplicates);
-    assert!(round == 0 && reason.contains("from event 2 on; what keeps repeating: on_"), "{reason}");
+    assert!(round == 0 && reason.contains("begins with event 2); what keeps repeating: on_"), "{reason}");
     let (reason, round, ..) = stall(Bug::NeverRetries);
     assert!(
-        round == 0 && reason.ends_with("from the start; then no message is in flight and no timer is set"),
+        round == 0
+            && reason.ends_with("begins with event 1); then no message is in flight and no timer is set"),
         "{reason}"
     );
 }

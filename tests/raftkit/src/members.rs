@@ -98,11 +98,11 @@ pub fn about<N: Node + Inspect>(
         Some(node) if check(node) => Outcome::holds(),
         Some(node) => {
             let configuration = match node.configuration() {
-                Some(configuration) => format!("the configuration {configuration}"),
-                None => "its initial configuration".to_owned(),
+                Some(configuration) => format!(" and uses the configuration {configuration}"),
+                None => String::new(),
             };
             Outcome::fails(format!(
-                "{server} is {:?} in term {} and uses {configuration}; its commit index is {}, and its last index {}",
+                "{server} is {:?} in term {}{configuration}; its commit index is {}, and its last index {}",
                 node.role(),
                 node.current_term(),
                 node.commit_index(),

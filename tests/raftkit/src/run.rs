@@ -174,9 +174,10 @@ pub fn undisturbed<N: Node + Inspect>(
         }
         if run.now() >= until {
             // A failure of the run, which shows its events.
-            let reason = "no leader lasted that long, although nothing failed";
+            let reason =
+                format!("{} servers could reach each other, and none of them led that long", servers.len());
             let stays =
-                Predicate::new("a leader stays leader for one second", move |_| Outcome::fails(reason));
+                Predicate::new("a leader stays leader for one second", move |_| Outcome::fails(&reason));
             run.wait_longer(ELECTION, &stays, longer_than_any_timer)?;
         }
     }

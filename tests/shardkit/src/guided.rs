@@ -20,7 +20,7 @@ pub fn movement<D: Design, const TRANSACTIONS: bool>(search: &mut SearchTest) ->
 }
 
 /// The claim of the tests that call [`failover`].
-pub const FAILOVER_CLAIM: &str = "The same holds in groups of three, when only a majority is reconnected";
+pub const FAILOVER_CLAIM: &str = "Generated systems with groups of three are safe, and make progress once a majority of each group is reconnected";
 
 /// The same as [`movement`] in groups that have to replace their leaders.
 ///

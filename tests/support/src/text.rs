@@ -5,7 +5,7 @@ use search::Coverage;
 /// Describes which states were covered completely.
 pub(crate) fn depth_covered(coverage: &Coverage, depth: u32) -> String {
     match (coverage.exhausted, coverage.complete_depth) {
-        (true, _) => format!("all there are, to depth {depth}"),
+        (true, _) => "all that this stage can reach".to_owned(),
         (false, Some(complete)) => format!("all of them to depth {complete}, some to depth {depth}"),
         (false, None) => format!("to depth {depth}"),
     }

@@ -8,7 +8,7 @@ use std::path::Path;
 use framework::testing::predicate::Unmet;
 
 use super::remarks::{
-    at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, stalled,
+    at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, saved, stalled,
 };
 use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
@@ -135,6 +135,7 @@ impl Explanation {
             Some(Culprit::Rule(wrong)) => {
                 has_stalled = false;
                 own.remarks = consequence(model, &wrong);
+                own.remarks.extend(saved(whole, &wrong));
                 (own.sentence, own.rule, own.event) = (wrong.reason, Some(wrong.rule), Some(wrong.event));
             }
             Some(Culprit::Stalled(stalls)) => {

@@ -22,12 +22,17 @@ const BREACHES_MAX: usize = 2;
 pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
     let file = model.file();
     let (name, reason) = (&file.verdict.name, one_line(&file.verdict.reason));
+    let end = model.number(model.len());
     let result =
         match model.failing_step().map(|step| model.number(step)).filter(|_| file.verdict.kind == "violated")
         {
             Some(last) if last == wrong.event => format!("event {last} violates `{name}`"),
             Some(last) if last > wrong.event && reason.is_empty() => {
                 format!("then event {last} violates `{name}`")
+            }
+            // A run checks its invariants only now and then, and the reason is that of the check.
+            Some(last) if last > wrong.event && last < end && file.is_of_run() => {
+                format!("then event {last} violates `{name}`; at the end, {reason}")
             }
             Some(last) if last > wrong.event => format!("then event {last} violates `{name}`: {reason}"),
             _ => format!("the result: {}", verdict(file)),
@@ -43,6 +48,22 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
         format!("the bug may also be in event {sender}{role} or before it")
     });
     [result].into_iter().chain(sender).collect()
+}
+
+/// For a step after which a restart would lose something: whether the handler is to blame, or may have saved it.
+pub(super) fn saved(model: &Model, wrong: &WrongStep) -> Option<String> {
+    let (event, durability) = (wrong.event, wrong.durability());
+    let step = model.step_called(event);
+    let node = model.acting(step).filter(|_| durability.persist && durability.recover && step > 0)?;
+    if model.number(step) != event || model.is_restart(event) || !model.state(node, step).up {
+        return None;
+    }
+
+    Some(if model.state(node, step).durable == model.state(node, step - 1).durable {
+        format!("event {event} persists nothing new")
+    } else {
+        format!("event {event} does persist: check what it saves, and what `recover` restores")
+    })
 }
 
 /// The changes that an event makes to a replicated application. The event itself is often only an acknowledgment.

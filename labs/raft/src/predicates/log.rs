@@ -45,7 +45,7 @@ pub fn log_matching<N: Node + Inspect>() -> Predicate {
         match (*indexes.start()..=matching).find(|index| first.entry(*index) != second.entry(*index)) {
             None => Outcome::holds(),
             Some(at) => Outcome::fails(format!(
-                "the logs of {a} and {b} have the same term at index {matching}, but differ at index {at}: {} and {}",
+                "the logs of {a} and {b} have the same term at index {matching}, but different entries at index {at}: {} and {}",
                 describe(first.entry(at)),
                 describe(second.entry(at))
             ))

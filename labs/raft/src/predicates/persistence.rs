@@ -34,14 +34,12 @@ pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, Str
         return Some(("current_term", format!("is in term {term}"), format!("be in term {new_term}")));
     }
     if node.voted_for() != after.voted_for() && !has_stood {
-        let vote =
-            |node: &N| node.voted_for().map_or("no server".to_owned(), |candidate| candidate.to_string());
-        let (now, later) = (vote(node), vote(after));
-        return Some((
-            "voted_for",
-            format!("voted for {now} in term {term}"),
-            format!("have voted for {later}"),
-        ));
+        let now = node.voted_for().map_or("no server".to_owned(), |candidate| candidate.to_string());
+        let later = match after.voted_for() {
+            Some(candidate) => format!("have voted for {candidate}"),
+            None => "have forgotten that vote".to_owned(),
+        };
+        return Some(("voted_for", format!("voted for {now} in term {term}"), later));
     }
     let last = node.last_index().max(after.last_index());
     // The snapshots may replace different entries; `snapshot_is_persisted` checks that none is missing.

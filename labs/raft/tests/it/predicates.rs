@@ -338,10 +338,10 @@ fn log_matching() {
     {
         holds(&predicate, &World::new(&[fake(3, a), fake(3, b)]));
     }
-    insta::assert_snapshot!(check("1a 2b", "1a 2a"), @"the logs of server1 and server2 have the same term at index 2, but differ at index 2: client1's command 2 of term 2 and client1's command 1 of term 2 [server1.log, server2.log]");
-    insta::assert_snapshot!(check("1a 3b", "2a 3b"), @"the logs of server1 and server2 have the same term at index 2, but differ at index 1: client1's command 1 of term 1 and client1's command 1 of term 2 [server1.log, server2.log]");
+    insta::assert_snapshot!(check("1a 2b", "1a 2a"), @"the logs of server1 and server2 have the same term at index 2, but different entries at index 2: client1's command 2 of term 2 and client1's command 1 of term 2 [server1.log, server2.log]");
+    insta::assert_snapshot!(check("1a 3b", "2a 3b"), @"the logs of server1 and server2 have the same term at index 2, but different entries at index 1: client1's command 1 of term 1 and client1's command 1 of term 2 [server1.log, server2.log]");
     // The same for a command that two leaders of one term appended.
-    insta::assert_snapshot!(check("1-", "1a"), @"the logs of server1 and server2 have the same term at index 1, but differ at index 1: an empty entry of term 1 and client1's command 1 of term 1 [server1.log, server2.log]");
+    insta::assert_snapshot!(check("1-", "1a"), @"the logs of server1 and server2 have the same term at index 1, but different entries at index 1: an empty entry of term 1 and client1's command 1 of term 1 [server1.log, server2.log]");
 }
 
 #[test]
@@ -429,7 +429,7 @@ fn durable_state_is_current() {
     holds(&predicate, &World::new(std::slice::from_ref(&node)));
     holds(&predicate, &World::new(&[fake(0, "")]).persisted(1, None));
     insta::assert_snapshot!(check(None), @"server1 is in term 2, but if it crashed and restarted here, it would be in term 0 [server1.current_term]");
-    insta::assert_snapshot!(check(Some(fake(2, "1a"))), @"server1 voted for server1 in term 2, but if it crashed and restarted here, it would have voted for no server [server1.voted_for]");
+    insta::assert_snapshot!(check(Some(fake(2, "1a"))), @"server1 voted for server1 in term 2, but if it crashed and restarted here, it would have forgotten that vote [server1.voted_for]");
     insta::assert_snapshot!(check(Some(fake(2, "1a 1b").votes(1))), @"server1 has no entry at index 2, but if it crashed and restarted here, it would have client1's command 2 of term 1 at index 2 [server1.log]");
 }
 

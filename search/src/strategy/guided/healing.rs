@@ -233,8 +233,10 @@ fn is_full(walker: &Walker<'_>) -> bool {
 
 fn in_context(outcome: &Outcome, connected: &[Address], patience: Duration) -> Outcome {
     let names: Vec<String> = connected.iter().map(Address::to_string).collect();
-    let context =
-        format!("after {patience:?} of reliable links among {} without new commands", names.join(", "));
+    let context = format!(
+        "although for {patience:?} the links among {} were reliable, and no new commands came",
+        names.join(", ")
+    );
     let reason =
         if outcome.reason().is_empty() { context } else { format!("{}, {context}", outcome.reason()) };
     outcome.clone().because(reason)

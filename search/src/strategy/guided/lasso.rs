@@ -72,11 +72,7 @@ fn minimized(
 
     let walker = walker.into_inner();
     let event = |at: usize| walker.world.table[taken[at].step].event.clone();
-    let healed = match events.len() {
-        0 => "from the start".to_owned(),
-        prefix => format!("from event {} on", prefix + 1),
-    };
-    let mut reason = format!("{} {healed}", outcome.reason());
+    let mut reason = format!("{} (that period begins with event {})", outcome.reason(), events.len() + 1);
     // A detour may have renewed a lease, without which later events are too late.
     let is_timely = |steps: &[usize]| {
         let mut all = events.iter().cloned().chain(steps.iter().copied().map(event));

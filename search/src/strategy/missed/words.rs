@@ -32,16 +32,11 @@ impl NearMiss {
     fn lines(&self, is_only_one: bool) -> Vec<String> {
         let goal = if is_only_one { "the goal".to_owned() } else { format!("`{}`", self.goal) };
         let place = match self.state.depth() {
-            0 => "the initial state".to_owned(),
-            events => format!("{} from the initial state", counted(events.into(), "event")),
+            0 => "in the initial state".to_owned(),
+            events => format!("after event {events}"),
         };
-        let others = match self.states {
-            0 | 1 => String::new(),
-            states => format!(" (one of {})", grouped(states)),
-        };
-        let at_rest = if self.at_rest { ", and is a deadlock" } else { "" };
-        let mut lines =
-            vec![format!("The state nearest to {goal}{others} is {place}{at_rest}. In that state:")];
+        let at_rest = if self.at_rest { ", where no allowed event changes anything" } else { "" };
+        let mut lines = vec![format!("The search came closest to {goal} {place}{at_rest}. In that state:")];
         let missing: Vec<&GoalPart> = self.missing().collect();
         for part in missing.iter().take(PARTS_MAX) {
             let reason = part.nearest.as_ref().map_or("", Outcome::reason);
@@ -69,11 +64,14 @@ impl Obstacles {
     /// Returns what did not happen, one kind a line.
     fn lines(&self) -> Vec<String> {
         let lists = [
-            ("handled, but without any effect", &self.without_effect),
+            ("handlers that never had any effect in this search", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
-            ("links that the scenario cuts, with the messages that wait there", &held(&self.held_messages)),
-            ("timers that the scenario stops", &held(&self.held_timers)),
+            (
+                "links that this search blocks, with all that was ever sent on them",
+                &held(&self.held_messages),
+            ),
+            ("timers that this search does not fire", &held(&self.held_timers)),
         ];
         let mut lines: Vec<String> =
             lists.into_iter().filter_map(|(what, names)| list(what, names)).collect();
@@ -128,9 +126,9 @@ mod tests {
             ..Obstacles::default()
         };
         insta::assert_snapshot!(obstacles.lines().join("\n"), @r"
-        ran, but had no effect: a, b, c, d, and 2 more
-        messages held back by disabled links: server1 → client1 (3 Reply)
-        pruned 1 state in which `all clients are done` holds
+        handlers that never had any effect in this search: a, b, c, d, and 2 more
+        links that this search blocks, with all that was ever sent on them: server1 → client1 (3 Reply)
+        the search did not go past 1 state in which `all clients are done` holds
         messages that were never sent: Vote
         ");
         assert!(Obstacles::default().lines().is_empty());

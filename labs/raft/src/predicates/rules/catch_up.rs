@@ -4,7 +4,7 @@ use framework::Address;
 use framework::testing::predicate::Breach;
 
 use super::dialogue::{Dialogue, End, owed};
-use super::{Servers, is_voter};
+use super::{Servers, is_voter, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{has_entry, term_at};
 
@@ -25,6 +25,12 @@ pub(super) fn logs_are_repaired(servers: &Servers<'_, '_>, number: usize) -> Opt
     if !never(servers, number, [leader, follower], &has_moved) {
         return None;
     }
+    // A leader that comes to believe otherwise has a false acknowledgment, which another rule names.
+    let belief = |at: usize| values::match_index(&servers.path.after(at).any_node(leader)?.value(), follower);
+    if belief(servers.path.last()) > belief(number).max(Some(index - 1)) {
+        return None;
+    }
+
     let lacking =
         if index < leading.first_index() { "the snapshot".to_owned() } else { format!("entry {index}") };
     let reason = format!(

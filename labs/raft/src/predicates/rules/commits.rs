@@ -52,9 +52,7 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
     if !is_far && !(1..=number).filter_map(|at| servers.fields(at)).any(is_zero) {
         return None;
     }
-    let belief = format!(
-        "{server}, leader in term {term}, takes the log of {follower} to match up to index {believed}"
-    );
+    let belief = format!("{server}, leader in term {term}, set its match index for {follower} to {believed}");
     let Some(reply) = servers
         .sender(number)
         .filter(|sender| sender.address == follower && change.before.role() == Role::Leader)
@@ -65,11 +63,7 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
     let claims = values::acknowledges(&message, believed);
     let agreed = agreement(state, &change);
     Some(if state.current_term() < term {
-        servers.by_term(
-            number,
-            &reply,
-            format!("{belief}, on a message of term {} (§5.1)", state.current_term()),
-        )
+        servers.by_term(number, format!("{belief}, on a message of term {} (§5.1)", state.current_term()))
     } else if reply.grants() == Some(false) {
         Breach::at(number, format!("{belief}, on a rejection (§5.3)"))
     } else if claims {
@@ -78,7 +72,7 @@ pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> 
         );
         Breach::at(reply.number, reason)
     } else {
-        Breach::at(number, format!("{belief}, but it matched only up to index {agreed} (§5.3)"))
+        Breach::at(number, format!("{belief}, but their logs matched only up to index {agreed} (§5.3)"))
             .or_sender(reply.number)
     })
 }
@@ -150,7 +144,7 @@ pub(super) fn counts_own_term(servers: &Servers<'_, '_>, number: usize) -> Optio
              without a majority (§5.1)",
             change.server, sender.address
         );
-        (theirs < term).then(|| servers.by_term(at, &sender, reason))
+        (theirs < term).then(|| servers.by_term(at, reason))
     })
 }
 
@@ -170,7 +164,12 @@ pub(super) fn acknowledges_what_it_has(servers: &Servers<'_, '_>, number: usize)
 }
 
 pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Unsupported { change, index, holders, judged, .. } = unsupported(servers, number)?;
+    let commit = unsupported(servers, number)?;
+    if let Some(breach) = false_belief(servers, &commit) {
+        return Some(breach);
+    }
+
+    let Unsupported { change, index, holders, judged, .. } = commit;
     let configuration = servers.configuration(judged);
     let section = if configuration == servers.bootstrap { "§5.3" } else { "§6" };
     let reason = format!(
@@ -180,6 +179,28 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
         shortfall(configuration, &holders)
     );
     Some(Breach::at(number, reason))
+}
+
+/// If a commit has a majority by the leader's `matchIndex`, the count is right: the step since which one of those indexes is too high.
+fn false_belief(servers: &Servers<'_, '_>, commit: &Unsupported<'_>) -> Option<Breach> {
+    let Unsupported { change: Change { number, server, .. }, index, holders, judged, .. } = commit;
+    let belief = |at: usize, follower: Address| {
+        values::match_index(&servers.path.after(at).any_node(*server)?.value(), follower)
+    };
+    let is_overrated =
+        |follower: Address| !holders.contains(&follower) && belief(*number, follower) >= Some(*index);
+    if !is_quorum(servers.configuration(*judged), |voter| holders.contains(&voter) || is_overrated(voter)) {
+        return None;
+    }
+
+    let follower = servers.addresses.iter().copied().find(|follower| is_overrated(*follower))?;
+    let believed = belief(*number, follower)?;
+    let latest_first = servers.path.events_at(*server, *number).rev();
+    let since = latest_first.take_while(|at| belief(*at, follower) == Some(believed)).last()?;
+    let reason = format!(
+        "{server} set its match index for {follower} to {believed}, which {follower} had not acknowledged, and counted it for a commit (§5.3)"
+    );
+    Some(Breach::at(since, reason))
 }
 
 /// A server that is the only voter may commit its own log as soon as it is back.

@@ -26,7 +26,7 @@ pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Optio
     let (term, theirs) = (after.current_term(), candidate.current_term());
     let reason =
         format!("{server} voted in term {term} for {}, which asked in term {theirs} (§5.1)", sender.address);
-    (term != theirs).then(|| servers.by_term(number, &sender, reason))
+    (term != theirs).then(|| servers.by_term(number, reason))
 }
 
 /// If a request for votes or pre-votes misstates its sender's log: the first request that does.
@@ -123,7 +123,12 @@ pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Opt
     let counts = |at, voter| servers.fields(at).is_some_and(|own| values::counts_vote(&own, voter));
     let start = path.events_at(server, number).find(|at| stands(*at))?;
     if let Some(other) = servers.addresses.iter().find(|other| **other != server && counts(start, **other)) {
-        return Some(Breach::at(start, format!("{server} began term {term} with a vote of {other} (§5.2)")));
+        return Some(Breach::at(
+            start,
+            format!(
+                "{server} started its election for term {term} with {other} already among its votes (§5.2)"
+            ),
+        ));
     }
     path.events_at(server, number).filter(|at| stands(at - 1) && path.changed(*at)).find_map(|at| {
         let sender = servers.sender(at)?;

@@ -32,7 +32,7 @@ pub(super) fn entries_are_current(servers: &Servers<'_, '_>, number: usize) -> O
         "{server}, in term {term}, changed its log at index {index} on a message that {} sent in term {theirs} (§5.1)",
         sender.address
     );
-    (theirs < term).then(|| servers.by_term(number, &sender, reason))
+    (theirs < term).then(|| servers.by_term(number, reason))
 }
 
 pub(super) fn removes_only_conflicts(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {

@@ -121,8 +121,9 @@ impl<'a> Servers<'_, 'a> {
     }
 
     /// Blames a step that was wrong for the term of its message's sender, unless the message has a [false term](Self::false_term).
-    fn by_term(&self, number: usize, sender: &Sender<'a>, reason: String) -> Breach {
-        self.false_term(sender).unwrap_or_else(|| Breach::at(number, reason))
+    fn by_term(&self, number: usize, reason: String) -> Breach {
+        let of_sender = self.sender(number).and_then(|sender| self.false_term(&sender));
+        of_sender.unwrap_or_else(|| Breach::at(number, reason))
     }
 
     /// The events in which a server got a message from another, since it entered its present term.

@@ -65,7 +65,7 @@ pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Optio
         } else {
             format!("{server} has the votes of {} in term {term}, but does not lead (§5.2)", names(votes))
         };
-        Breach::at(number, reason)
+        servers.by_term(number, reason)
     })
 }
 
@@ -97,7 +97,7 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
     } else {
         format!("a majority has acknowledged index {index} to {server}, which does not commit it (§5.3)")
     };
-    is_stuck.then(|| Breach::at(number, reason))
+    is_stuck.then(|| servers.by_term(number, reason))
 }
 
 pub(super) fn commits_are_applied(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {

@@ -22,7 +22,7 @@ pub(super) fn term_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option
             "{server} moved to term {new} on a message that {} sent in term {theirs} (§5.1; dissertation §9.6)",
             sender.address
         );
-        servers.by_term(number, &sender, reason)
+        servers.by_term(number, reason)
     })
 }
 
@@ -52,7 +52,7 @@ fn stays_behind<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<
             "{} stayed in term {term} on a message that {} sent in term {theirs} (§5.1)",
             change.server, sender.address
         );
-        let breach = servers.by_term(number, &sender, reason);
+        let breach = servers.by_term(number, reason);
         (change, sender, breach)
     })
 }
@@ -123,7 +123,7 @@ pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize
         "{server}, in term {term}, {deed} on a message that {} sent as the leader of term {theirs} (§5.1)",
         sender.address
     );
-    Some(servers.by_term(number, &sender, reason))
+    Some(servers.by_term(number, reason))
 }
 
 /// With check-quorum, only its answer to the leader brings a server in a later term back into the group.
