@@ -30,6 +30,11 @@ mod whole;
 /// may have more.
 pub(crate) const FAR: u64 = 500_000;
 
+/// What some tests need from parts that a student may skip.
+const SNAPSHOTS: &str = "snapshots (part 5)";
+const CHECK_QUORUM: &str = "check-quorum (part 7)";
+const TRANSFER: &str = "leadership transfer (part 7)";
+
 fn main() -> ExitCode {
     testkit::main(part::<Handout>())
 }
@@ -49,6 +54,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 guided::changes::<D, true>,
             )
             .points(2)
+            .needs(TRANSFER)
             .states(160_000),
         )
 }
@@ -107,7 +113,8 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "The leader is replaced, and the server that joins leads during the change",
                 runs::the_leader_is_replaced::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(TRANSFER),
         )
         .test(
             Test::run(
@@ -116,7 +123,8 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Without a majority of the old voters nothing changes, until it is back",
                 runs::without_the_old_majority::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(TRANSFER),
         )
         .test(
             Test::run(
@@ -125,7 +133,8 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Without a majority of the new voters nothing changes, until it is back",
                 runs::without_the_new_majority::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(TRANSFER),
         )
         .test(
             Test::run(
@@ -152,7 +161,8 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "An invalid change is refused, and nothing changes",
                 runs::invalid_changes_are_refused::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(TRANSFER),
         )
         .test(
             Test::run(
@@ -161,7 +171,8 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Servers that were removed while they were cut off do not disrupt the others",
                 runs::removed_servers_do_not_disturb::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(CHECK_QUORUM),
         )
         .test(
             Test::run(
@@ -325,7 +336,8 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
                 "A leader that hears from only one of the two majorities steps down",
                 runs::doubts_ask_both::<D>,
             )
-            .points(3),
+            .points(3)
+            .needs(CHECK_QUORUM),
         )
 }
 
@@ -361,6 +373,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
                 leaders::a_transfer_in_between::<D>,
             )
             .points(3)
+            .needs(TRANSFER)
             .states(1_000_000),
         )
         .test(
@@ -392,6 +405,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
                 leaders::removed_servers_are_ignored::<D>,
             )
             .points(2)
+            .needs(CHECK_QUORUM)
             .states(500_000),
         )
         .test(
@@ -402,6 +416,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
                 leaders::removed_servers_ask_first::<D>,
             )
             .points(2)
+            .needs(CHECK_QUORUM)
             .states(500_000),
         )
 }
@@ -447,6 +462,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
                 history::configurations_in_snapshots::<D>,
             )
             .points(3)
+            .needs(SNAPSHOTS)
             .states(1_000_000),
         )
         .test(
@@ -457,6 +473,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
                 history::a_snapshot_undoes_a_change::<D>,
             )
             .points(3)
+            .needs(SNAPSHOTS)
             .states(1_000_000),
         )
         .test(

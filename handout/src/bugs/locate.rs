@@ -4,10 +4,11 @@
 //! therefore shows that the lab takes a rule for unrelated to a failure which it can cause.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, anyhow};
 use format::{Judgement, Kind, Selection};
@@ -151,19 +152,23 @@ impl Seeded<'_> {
         Ok(failures.filter_map(|record| Some((record.clone(), out.join(record.trace?)))).collect())
     }
 
+    /// Runs `lab locate` with more arguments.
+    fn ask(&self, trace: &Path, arguments: &[&OsStr]) -> Result<Output> {
+        let mut command = Command::new(self.lab);
+        command.arg("locate").arg(trace).arg("--json").args(arguments);
+        command.current_dir(&self.place.work).env("CARGO_TARGET_DIR", &self.place.target);
+        Ok(command.stdin(Stdio::null()).output()?)
+    }
+
     /// Measures one failure, and prints its line.
     fn locate(&self, record: &Record, trace: &Path) -> Result<Located> {
         let breaches: Breaches =
             serde_json::from_slice(&fs::read(trace)?).context("cannot read the trace")?;
-        let output = Command::new(self.lab)
-            .arg("locate")
-            .arg(trace)
-            .args(["--json", "--against"])
-            .arg(self.reference_suite)
-            .current_dir(&self.place.work)
-            .env("CARGO_TARGET_DIR", &self.place.target)
-            .stdin(Stdio::null())
-            .output()?;
+        let mut output = self.ask(trace, &["--against".as_ref(), self.reference_suite.as_os_str()])?;
+        // The reference's test may take other stages, and never reach the system of the trace.
+        if !output.status.success() {
+            output = self.ask(trace, &[])?;
+        }
         let answer: Answer = if output.status.success() {
             serde_json::from_slice(&output.stdout).context("cannot read the answer of `lab locate`")?
         } else {

@@ -95,7 +95,12 @@ const EXPLAINED: [(&str, &str, &str, &str); 17] = [
         "t18_search_figure8_lost",
         "error: server1, leader in term 3, committed index 1",
     ),
-    ("naive+IgnoresOptions", "part8", "t13_run_lagging_members", "This test needs snapshots (part 5)."),
+    (
+        "naive+IgnoresOptions",
+        "part8",
+        "t39_search_snapshot_undoes_a_change",
+        "This test needs snapshots (part 5).",
+    ),
 ];
 
 /// A case for each mistake.
