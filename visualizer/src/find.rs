@@ -146,7 +146,14 @@ impl Facts {
         Self { changed, ..Self::of_event(model, step) }
     }
 
-    /// The same without the changed fields.
+    /// Whether the path of a changed field contains a text. A query may have the `.0` of a wrapped struct, which paths leave out.
+    fn changes(&self, text: &str) -> bool {
+        let plain = text.replace(".0.", ".");
+        let plain = plain.strip_suffix(".0").unwrap_or(&plain);
+        self.changed.iter().any(|path| contains(path, text) || contains(path, plain))
+    }
+
+    /// The facts of a step without its changed fields.
     pub(crate) fn of_event(model: &Model, step: usize) -> Self {
         let sentence = model.headline(step, SENTENCE_MAX);
         let (Some(happened), Some(node)) = (model.step(step), model.acting(step)) else {
@@ -178,14 +185,14 @@ impl Term {
         };
         match self {
             Self::Words(word) => {
-                let mut texts = [&facts.sentence].into_iter().chain(&facts.fault).chain(&facts.changed);
-                texts.any(|text| contains(text, word))
+                let mut texts = [&facts.sentence].into_iter().chain(&facts.fault);
+                texts.any(|text| contains(text, word)) || facts.changes(word)
             }
             Self::Kind(kind) => facts.kind.as_ref() == Some(kind) || facts.outer_name.as_ref() == Some(kind),
             Self::Node(name) => is(&facts.node, name),
             Self::From(name) => is(&facts.from, name),
             Self::To(name) => is(&facts.to, name),
-            Self::Field(path) => facts.changed.iter().any(|changed| contains(changed, path)),
+            Self::Field(path) => facts.changes(path),
             Self::Not(term) => !term.fits(model, facts),
             // The start has no event.
             Self::Pattern(regex) => facts.kind.is_some() && regex.is_match(&facts.sentence),
@@ -207,6 +214,13 @@ mod tests {
     use trace::sample;
 
     use super::*;
+
+    #[test]
+    fn a_path_may_have_the_field_of_a_wrapper() {
+        let facts = Facts { changed: vec!["role.next_index[server2]".to_owned()], ..Facts::default() };
+        assert!(["role.next_index", "role.0.next_index", "role.0"].iter().all(|path| facts.changes(path)));
+        assert!(!facts.changes("role.0.match_index"));
+    }
 
     #[test]
     fn finds_by_word_kind_node_field_and_pattern() {

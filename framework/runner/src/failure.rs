@@ -203,7 +203,7 @@ impl fmt::Display for FailureKind {
             Self::NotSerializable(fault) => write!(f, "{fault}"),
             Self::PredicatePanicked { predicate, panic } => write!(f, "`{predicate}` panicked: {panic}"),
             Self::TimeUp { waited_for, limit, outcome, idle } => {
-                let verdict = &format!("timed out after {}", readable(*limit));
+                let verdict = &format!("timed out after {limit:.2?}").replace(".00", "");
                 Unmet { verdict, expected: waited_for, but: outcome.reason() }.fmt(f)?;
                 if *idle {
                     f.write_str(

@@ -203,6 +203,7 @@ pub fn follows<N: Node + Inspect>(server: Address) -> Predicate {
 
 /// `server` is in no term after `term`.
 pub fn stays_in_term<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
+    // Shown as "the term of server1 does not rise above 2".
     about(server, format!("{server} is in no term after {term}"), move |node: &N| node.current_term() <= term)
 }
 

@@ -16,7 +16,11 @@ fn nested(text: &str, within: Option<&str>, depth: usize) -> String {
     let mut words = String::new();
     let mut rest = text;
     while let Some((before, inner, after)) = group(rest).filter(|_| depth > 0) {
-        if let Some(before) = before.strip_suffix(NOT) {
+        // After a name or within quotes, the parentheses are a part of some value.
+        let is_quoted = (words.matches('"').count() + before.matches('"').count()) % 2 == 1;
+        if is_quoted || before.ends_with(char::is_alphanumeric) {
+            words += &format!("{before}({inner})");
+        } else if let Some(before) = before.strip_suffix(NOT) {
             words += &format!("{before}it is false that {}", nested(inner, Some("¬"), depth - 1));
         } else {
             words += before;
@@ -38,7 +42,7 @@ fn joined(inner: &str, within: Option<&str>, depth: usize) -> String {
         let words = operands.map(|operand| nested(operand, Some(operator), depth)).join(word);
         return if within.is_none_or(|outer| outer == operator) { words } else { format!("({words})") };
     }
-    format!("({})", nested(inner, None, depth))
+    format!("({})", nested(inner, Some("→"), depth))
 }
 
 /// Splits a text at its first parenthesis, and at the one that closes it.
@@ -62,8 +66,10 @@ mod tests {
             ("((a ∧ b) ∧ ¬(c))", "a, and b, and it is false that c"),
             ("(a ∧ (b ∨ c))", "a, and (b, or c)"),
             ("¬((a ∧ b))", "it is false that (a, and b)"),
-            ("x (wanted: `(f(1) ∨ b)`, §5)", "x (wanted: `f(1), or b`, §5)"),
+            ("x (wanted: `(f(1) ∨ b)`, §5)", "x (wanted: `(f(1), or b)`, §5)"),
             ("(a ∧ b", "(a ∧ b"),
+            ("((a ∨ b) → c)", "((a, or b) → c)"),
+            (r#"got f(a ∧ b) and "(a ∨ b)""#, r#"got f(a ∧ b) and "(a ∨ b)""#),
         ];
         for (formula, words) in cases {
             assert_eq!(in_words(formula), words);

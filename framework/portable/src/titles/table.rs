@@ -126,10 +126,6 @@ pub const PROPERTIES: &[(&str, &str)] = &[
     ("{} is in no term after {}", "the term of {} does not rise above {}"),
     // Goals.
     (
-        "one of {} servers leads the others in a term after 0",
-        "one of the {} servers is leader, and the others follow it",
-    ),
-    (
         "one of {} servers leads the others in a term after {}",
         "one of {} servers becomes leader in a term above {}, and the others follow it",
     ),

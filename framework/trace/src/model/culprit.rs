@@ -128,7 +128,9 @@ impl Model {
     #[doc(hidden)]
     pub fn verdict_reason(&self) -> String {
         let verdict = &self.file().verdict;
-        let reason = Unmet::parse(&verdict.reason).map_or(&*verdict.reason, |unmet| unmet.but);
+        // Only these reasons are whole sentences of a test. Any other is a predicate's own text.
+        let whole = Unmet::parse(&verdict.reason).filter(|_| verdict.is_absence());
+        let reason = whole.map_or(&*verdict.reason, |unmet| unmet.but);
         format!("{}: {}", if verdict.is_of_property() { "but" } else { "reason" }, self.names().show(reason))
     }
 

@@ -165,7 +165,7 @@ impl Nested<'_> {
         }
         self.left -= 1;
         let here = peeled(self.pool, value);
-        if let Some(Entry::Record(_, fields)) = self.pool.entry(here)
+        if let Some(Entry::Record(_, fields)) = self.pool.entry(wrapped(self.pool, here).unwrap_or(here))
             && fields.iter().any(|(field, _)| field == self.name)
         {
             let dot = if path.is_empty() { "" } else { "." };
@@ -341,6 +341,24 @@ mod tests {
         assert_eq!(model.field_text(&field("a3.accepted.nothing"), 18, 80), "absent");
         assert_eq!(model.field_text(&field("p1.timers"), 0, 80), "Propose");
         assert_eq!(model.writes(&field("a1.up")), [0_usize; 0]);
+    }
+
+    #[test]
+    fn the_fields_of_a_wrapped_struct_are_those_of_its_wrapper() {
+        use framework::testing::Value;
+        let record = |name: &str, field: &str, value| Value::Record {
+            name: name.to_owned(),
+            fields: vec![(field.to_owned(), value)],
+        };
+        let role = record("Leader", "0", record("Lead", "next", Value::Int(7)));
+        let mut pool = Values::default();
+        let (server, seven) = (pool.add(&record("Server", "role", role)), pool.add(&Value::Int(7)));
+
+        assert_eq!([at(&pool, server, "role.next"), at(&pool, server, "role.0.next")], [Some(seven); 2]);
+
+        let mut search = Nested { pool: &pool, name: "next", left: VISITS_MAX, found: BTreeSet::new() };
+        search.look(server, &mut String::new());
+        assert_eq!(Vec::from_iter(search.found), ["role.next"]);
     }
 
     #[test]

@@ -21,6 +21,8 @@ pub(super) struct Leaders<'a> {
     /// The nodes that lead, each with the event since which it does.
     leading: BTreeMap<Address, usize>,
     has_had_leader: bool,
+    /// For a healthy leader, the first timeout that threatens it. It is an ousting once that leader steps down.
+    threats: BTreeMap<Address, Finding>,
     /// The timeouts that have ended a healthy leadership: the first, and the number of the last.
     first_ousting: Option<Finding>,
     last_ousting: usize,
@@ -42,6 +44,7 @@ impl<'a> Leaders<'a> {
             losses,
             leading: BTreeMap::new(),
             has_had_leader: false,
+            threats: BTreeMap::new(),
             first_ousting: None,
             last_ousting: 0,
             first_campaign: None,
@@ -56,9 +59,8 @@ impl<'a> Leaders<'a> {
         let role = row.iter().find(|column| column.name == ROLE).map_or("", |column| &column.text);
 
         if let Event::Fire { timer, .. } = event {
-            if let Some(sentence) = self.ousting(number, node, role) {
-                self.first_ousting.get_or_insert(Finding { event: number, sentence });
-                self.last_ousting = number;
+            if let Some((leader, sentence)) = self.threat(number, node, role) {
+                self.threats.entry(leader).or_insert(Finding { event: number, sentence });
             }
             if role.ends_with(CANDIDATE) {
                 let longest = timer.length.at_most();
@@ -73,11 +75,16 @@ impl<'a> Leaders<'a> {
             self.has_had_leader = true;
         } else {
             self.leading.remove(&node);
+            // A crash is the test's doing.
+            if let Some(ousting) = self.threats.remove(&node).filter(|_| !row.is_empty()) {
+                self.last_ousting = ousting.event;
+                self.first_ousting.get_or_insert(ousting);
+            }
         }
     }
 
-    /// Describes a timeout, if it ends the only leadership, and no message of that leader was lost since it won.
-    fn ousting(&self, number: usize, node: Address, role: &str) -> Option<String> {
+    /// Describes a timeout, if it goes against the only leader, and no message of that leader was lost since it won.
+    fn threat(&self, number: usize, node: Address, role: &str) -> Option<(Address, String)> {
         let (&leader, &since) = self.leading.first_key_value().filter(|_| self.leading.len() == 1)?;
         if self.losses.get(&leader).is_some_and(|sent| sent.range(since..number).next().is_some()) {
             return None;
@@ -86,12 +93,13 @@ impl<'a> Leaders<'a> {
         let deed = match role {
             LEADER => return None,
             _ if node == leader => format!("{leader} stops leading at its own timeout"),
-            CANDIDATE => format!("{node} times out and starts an election against its leader {leader}"),
+            CANDIDATE => format!("{node} times out and starts an election against the leader {leader}"),
             _ => return None,
         };
-        Some(format!(
+        let sentence = format!(
             "in event {number}, {deed}, although no message to or from {leader} was lost since it won in event {since}"
-        ))
+        );
+        Some((leader, sentence))
     }
 
     /// The timeout that explains a stall whose last part follows the event `lasting`. A leader that was lost only early is no reason.
@@ -103,7 +111,8 @@ impl<'a> Leaders<'a> {
         }
 
         let [Some(length)] = Vec::from_iter(self.lengths)[..] else { return None };
-        let sentence = format!("no election is won, and all candidates time out after exactly {length:?}");
+        let sentence =
+            format!("no election is won, and every election starts at a timer of exactly {length:?}");
         Some(Finding { event: self.first_campaign.filter(|_| self.candidates.len() > 1)?, sentence })
     }
 }

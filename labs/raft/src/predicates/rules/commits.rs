@@ -182,6 +182,8 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
 }
 
 /// If a commit has a majority by the leader's `matchIndex`, the count is right: the step since which one of those indexes is too high.
+///
+/// A design may keep each index plus one, and miscount. That shows when a reply sets an index to one more than its sender has.
 fn false_belief(servers: &Servers<'_, '_>, commit: &Unsupported<'_>) -> Option<Breach> {
     let Unsupported { change: Change { number, server, .. }, index, holders, judged, .. } = commit;
     let belief = |at: usize, follower: Address| {
@@ -195,6 +197,17 @@ fn false_belief(servers: &Servers<'_, '_>, commit: &Unsupported<'_>) -> Option<B
 
     let follower = servers.addresses.iter().copied().find(|follower| is_overrated(*follower))?;
     let believed = belief(*number, follower)?;
+    let is_shifted = |(at, sender): (usize, Sender<'_>)| {
+        let now = belief(at, sender.address);
+        let agreed = sender.state.map(|state| agreement(state, &commit.change));
+        now != belief(at - 1, sender.address)
+            && belief(at - 1, sender.address).is_some()
+            && now == agreed.map(|it| it + 1)
+    };
+    if servers.heard(&commit.change).any(is_shifted) {
+        return None;
+    }
+
     let latest_first = servers.path.events_at(*server, *number).rev();
     let since = latest_first.take_while(|at| belief(*at, follower) == Some(believed)).last()?;
     let reason = format!(

@@ -99,6 +99,7 @@ fn last_layer_of(property: &str) -> Option<Layer> {
         | "committed entries never change"
         | "state machine safety" => Layer::Commit,
         "a store is what the applied entries make of it" | "stores agree" => Layer::Store,
+        // The first is shown as "every client gets the right results".
         "clients got the expected results"
         | "results are linearizable"
         | "appends to one key are linearizable"

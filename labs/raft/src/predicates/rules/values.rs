@@ -39,9 +39,14 @@ pub(super) fn named(message: &Value, words: &[&str]) -> Option<u64> {
         .find_map(|(name, part)| number(part).filter(|_| words.iter().any(|word| name.contains(word))))
 }
 
-/// The term of a message's sender, as the message has it. The terms of entries are in lists, which this does not search.
+/// The term of a message's sender, as the message has it. A struct in the message may have the term of an entry, so this only looks through
+/// variants that wrap the whole message.
 pub(super) fn term(message: &Value) -> Option<u64> {
-    number(field(message, "term")?)
+    let Value::Record { fields, .. } = message else { return None };
+    match &fields[..] {
+        [(name, inner)] if name == "0" => term(inner),
+        _ => number(&fields.iter().find(|(name, _)| name == "term")?.1),
+    }
 }
 
 /// A field of a server, or of the structs in it.
@@ -105,6 +110,21 @@ mod tests {
     use serde::Serialize;
 
     use super::*;
+
+    #[test]
+    fn the_term_of_an_entry_is_not_that_of_the_message() {
+        #[derive(Serialize)]
+        struct Stamp {
+            term: u64,
+        }
+        #[derive(Serialize)]
+        enum Message {
+            Reply(Stamp),
+            Append { leader_term: u64, prev: Stamp },
+        }
+        assert_eq!(term(&Value::of(&Message::Reply(Stamp { term: 3 }))), Some(3));
+        assert_eq!(term(&Value::of(&Message::Append { leader_term: 3, prev: Stamp { term: 1 } })), None);
+    }
 
     #[test]
     fn flags_and_indexes_are_found_in_either_style() {

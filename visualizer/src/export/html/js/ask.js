@@ -13,6 +13,8 @@
     if (text === null) return false;
     return /\p{Lu}/u.test(word) ? text.includes(word) : text.toLowerCase().includes(word);
   }
+  // A query may have the `.0` of a wrapped struct, which paths leave out.
+  const isIn = (paths, text) => paths.some((path) => has(path, text) || has(path, text.replace(/\.0(?=\.|$)/g, '')));
   function term(word) {
     if (/^-[a-zA-Z]/.test(word)) {
       const fits = term(word.slice(1));
@@ -20,9 +22,9 @@
     }
     const [, key, value] = /^([^:]*):((?!:).*)$/s.exec(word) ?? [];
     if (key === undefined) {
-      return ([sentence, fault, , , , , changed]) => [sentence, fault, ...changed].some((text) => has(text, word));
+      return ([sentence, fault, , , , , changed]) => [sentence, fault].some((text) => has(text, word)) || isIn(changed, word);
     }
-    if (key === 'field') return (facts) => facts[6].some((path) => has(path, value));
+    if (key === 'field') return (facts) => isIn(facts[6], value);
     if (key === 'type') return (facts) => facts[2] === value || facts[7] === value;
     const place = KEYS[key];
     if (!place) throw new Error('`' + key + ':` is not known; possible: type: node: from: to: field: or /a pattern/');

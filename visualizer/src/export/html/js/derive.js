@@ -73,8 +73,24 @@
     return pairs;
   }
 
-  /** The label and both versions of each part. @type {(before: ?number, after: ?number) => Array<[string, ?number, ?number]>} */
+  /** The struct in a value such as `Leader(LeaderState { … })`. @type {(id: ?number) => ?number} */
+  function wrapped(id) {
+    const fieldsOf = (value) => (kindOf(value) === 'record' ? data.pool[value][1] : []);
+    const [only, ...others] = fieldsOf(peeled(id));
+    const [first] = only?.[0] === '0' && !others.length ? fieldsOf(only[1]) : [];
+    return first && first[0] !== '0' ? only[1] : null;
+  }
+
+  /** The parts, which for a wrapper are those of its struct. @type {(before: ?number, after: ?number) => Array<[string, ?number, ?number]>} */
   function partsOf(before, after) {
+    const own = ownParts(before, after);
+    if (own.length !== 1 || wrapped(after ?? before) === null) return own;
+    const [[, was, is]] = own;
+    return was === null || is === null || sameKind(was, is) ? partsOf(was, is) : own;
+  }
+
+  /** The label and both versions of each part. @type {(before: ?number, after: ?number) => Array<[string, ?number, ?number]>} */
+  function ownParts(before, after) {
     const kind = kindOf(peeled(after ?? before));
     const [x, y] = [before, after].map(peeled).map((id) => (kind !== null && kindOf(id) === kind ? data.pool[id][1] : []));
     if (kind === 'list' || kind === 'tuple') return align(x, y).map(([i, j]) => ['[' + (j ?? i) + ']', x[i] ?? null, y[j] ?? null]);
@@ -166,7 +182,7 @@
         if (typeof id !== 'number' || kindOf(peeled(id)) === null) return null;
         const [kind, items] = data.pool[peeled(id)];
         if (kind === 'list' || kind === 'tuple') return items[Number(index)] ?? null;
-        return items.find(([name]) => (kind === 'map' ? keyText(name) : name) === label)?.[1] ?? null;
+        return items.find(([name]) => (kind === 'map' ? keyText(name) : name) === label)?.[1] ?? within(wrapped(id));
       };
       const special = ([, , durable, up, timers]) => (
         label === 'durable' ? durable : label === 'up' ? upText(up) : label === 'timers' ? timersText(timers) : null);
