@@ -70,14 +70,15 @@ impl fmt::Display for FirstFailure {
     }
 }
 
-/// Returns the error in a test's block as one line. Its further lines are aligned with its first word.
+/// Returns the error in a test's block as one line. Its further lines are aligned with its first word, or begin with `expected:`.
 fn sentence(block: &[String]) -> Option<String> {
     let mut lines = block.iter().skip_while(|line| !line.trim_start().starts_with(ERROR));
     let (margin, first) = lines.next()?.split_once(ERROR)?;
 
     let indent = " ".repeat(margin.len() + ERROR.len());
     let mut pieces = vec![first];
-    pieces.extend(lines.map_while(|line| line.strip_prefix(&indent)));
+    let goes_on = |line: &&String| line.starts_with(&indent) || line.trim_start().starts_with("expected: ");
+    pieces.extend(lines.take_while(goes_on).map(|line| line.trim_start()));
     Some(pieces.join(" "))
 }
 
@@ -96,6 +97,13 @@ mod tests {
             "          a table",
         ];
         assert_eq!(sentence(&block.map(str::to_owned)).unwrap(), "nobody has committed it");
+
+        let block =
+            ["  error: timed out", "    expected: a leader", "         but: none leads", "    event 2"];
+        assert_eq!(
+            sentence(&block.map(str::to_owned)).unwrap(),
+            "timed out expected: a leader but: none leads"
+        );
     }
 
     #[test]
