@@ -30,7 +30,7 @@ mod whole;
 /// may have more.
 pub(crate) const FAR: u64 = 500_000;
 
-/// What some tests need from parts that a student may skip.
+/// The features of earlier parts that some tests need, and that a student may skip.
 const SNAPSHOTS: &str = "snapshots (part 5)";
 const CHECK_QUORUM: &str = "check-quorum (part 7)";
 const TRANSFER: &str = "leadership transfer (part 7)";

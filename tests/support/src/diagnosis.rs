@@ -34,7 +34,7 @@ pub(crate) struct Diagnosis {
     /// The claim of the test, and the stage in which it failed.
     pub(crate) claim: String,
     pub(crate) stage: Option<String>,
-    /// What the test needs from earlier parts that a student may have skipped.
+    /// The features of earlier parts that the test needs, and that a student may have skipped.
     pub(crate) needs: Vec<&'static str>,
     /// Further remarks: the coverage of a search, advice, the end of its output.
     pub(crate) facts: Vec<String>,

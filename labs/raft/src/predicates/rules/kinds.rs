@@ -25,7 +25,7 @@ pub(super) enum Kind {
 pub(super) enum Layer {
     /// One handler by itself, which no other mistake makes wrong.
     Step,
-    /// What survives a restart or a compaction.
+    /// The state that survives a restart or a compaction.
     Disk,
     /// Terms, votes and roles.
     Election,
