@@ -312,7 +312,7 @@ fn summarize(all: &[Located], bugs: usize) -> bool {
 
     let passed_over = all.iter().filter(|it| it.has_earlier_breach).count();
     say(format!(
-        "a breach comes before the first wrong step in {}; the target is none",
+        "a breach comes before the first wrong step in {}, and must do so in none",
         count(passed_over, "trace")
     ));
     say(format!("of {BUGS_MIN} bugs or more, the function must run in {TARGET} % of the violations"));

@@ -102,7 +102,7 @@ impl<'a> Leaders<'a> {
         Some((leader, sentence))
     }
 
-    /// The timeout that explains a stall whose last part follows the event `lasting`. A leader that was lost only early is no reason.
+    /// The timeout that explains a stall whose last part follows the event `lasting`. A leader that was lost only earlier does not explain it.
     pub(super) fn finding(self, lasting: usize) -> Option<Finding> {
         if self.has_had_leader {
             return self
