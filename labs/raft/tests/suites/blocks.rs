@@ -27,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 17] = [
+const EXPLAINED: [(&str, &str, &str, &str); 19] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -101,6 +101,15 @@ const EXPLAINED: [(&str, &str, &str, &str); 17] = [
         "t39_search_snapshot_undoes_a_change",
         "This test needs snapshots (part 5).",
     ),
+    // The follower stores what it is sent.
+    (
+        "batching+SendsOwnEntries",
+        "part3",
+        "t20_search_shorter_log_of_the_same_term",
+        "puts an entry of term 2 there",
+    ),
+    // The server led an earlier term until this message.
+    ("naive+SavesLate", "part4", "t10_search_removed_entries_stay_removed", "before it had persisted"),
 ];
 
 /// A case for each mistake.

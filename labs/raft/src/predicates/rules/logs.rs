@@ -2,7 +2,7 @@
 
 use framework::testing::predicate::Breach;
 
-use super::{Change, Servers};
+use super::{Change, Servers, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{describe, term_at};
 
@@ -24,6 +24,26 @@ fn leader_of<'a>(servers: &Servers<'_, 'a>, term: u64, number: usize) -> Option<
     servers.past(number).find(|server| server.role() == Role::Leader && server.current_term() == term)
 }
 
+/// The mistake of the event that sent an event's message, if its entries are not those after `prev_log_index` in the sender's log.
+/// The receiver cannot know better.
+fn false_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let sender = servers.sender(number).filter(|sender| sender.number > 0)?;
+    let leader = sender.state?;
+    let message = &sender.envelope.message;
+
+    let is_false =
+        |(index, term): &(u64, u64)| *index >= leader.first_index() && term_at(leader, *index) != Some(*term);
+    let (index, term) = values::entries(&message.value())?.into_iter().find(is_false)?;
+    let reason = format!(
+        "{} has {} at index {index}, but its {} to {} puts an entry of term {term} there (§5.3)",
+        sender.address,
+        describe(leader.entry(index)),
+        message.kind(),
+        sender.envelope.to
+    );
+    Some(Breach::at(sender.number, reason))
+}
+
 pub(super) fn entries_are_current(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, index) = replication(servers, number)?;
     let sender = servers.sender(number)?;
@@ -38,20 +58,28 @@ pub(super) fn entries_are_current(servers: &Servers<'_, '_>, number: usize) -> O
 pub(super) fn removes_only_conflicts(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, before, after, .. }, index) = replication(servers, number)?;
     let (removed, leader) = (before.entry(index)?, leader_of(servers, after.current_term(), number)?);
-    (term_at(leader, index) == Some(removed.term)).then(|| {
-        let entry = describe(Some(removed));
-        Breach::at(
-            number,
-            format!("{server} removed {entry} at index {index}, which its leader has, too (§5.3)"),
-        )
-    })
+    if term_at(leader, index) != Some(removed.term) {
+        return None;
+    }
+
+    let entry = describe(Some(removed));
+    let reason = format!("{server} removed {entry} at index {index}, which its leader has, too (§5.3)");
+    false_entries(servers, number).or(Some(Breach::at(number, reason)))
 }
 
 pub(super) fn follows_leader(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, changed) = replication(servers, number)?;
     let (sender, leader) = (servers.sender(number)?, leader_of(servers, after.current_term(), number)?);
-    let differs = |index: &u64| leader.entry(*index).is_some_and(|entry| after.entry(*index) != Some(entry));
     after.entry(changed)?;
+
+    // A leader may send an entry, and crash before it stores it. One that still leads has all entries of its term.
+    let still_leads = servers
+        .at(number, sender.address)
+        .is_some_and(|now| now.role() == Role::Leader && now.current_term() == after.current_term());
+    let differs = |index: &u64| match leader.entry(*index) {
+        Some(entry) => after.entry(*index) != Some(entry),
+        None => still_leads && *index > leader.last_index() && *index == changed,
+    };
     let index = (after.first_index()..=after.last_index()).find(differs)?;
     let reason = format!(
         "{server} stored entries up to index {}, but has {} at index {index}, where its leader has {} (§5.3)",
@@ -59,5 +87,5 @@ pub(super) fn follows_leader(servers: &Servers<'_, '_>, number: usize) -> Option
         describe(after.entry(index)),
         describe(leader.entry(index))
     );
-    Some(Breach::at(number, reason).or_sender(sender.number))
+    false_entries(servers, number).or(Some(Breach::at(number, reason).or_sender(sender.number)))
 }

@@ -23,8 +23,13 @@ pub(super) fn persists_before_sending<N: Node + Inspect>(group: &Group<N>) -> Ru
             _ => return None,
         };
         let (before, after) = (path.after(number - 1), path.after(number));
-        let mut finished = before.node::<N>(*server).filter(|node| node.role() != Role::Leader)?.clone();
+        let started = before.node::<N>(*server)?;
+        let mut finished = started.clone();
         finished.handle(*server, from, input)?;
+        if started.role() == Role::Leader && started.current_term() == finished.current_term() {
+            return None;
+        }
+
         let is_promise = |to| match finished.role() {
             Role::Follower => Some(to) == from,
             role => role == Role::Candidate,

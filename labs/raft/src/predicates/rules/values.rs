@@ -39,14 +39,31 @@ pub(super) fn named(message: &Value, words: &[&str]) -> Option<u64> {
         .find_map(|(name, part)| number(part).filter(|_| words.iter().any(|word| name.contains(word))))
 }
 
-/// The term of a message's sender, as the message has it. A struct in the message may have the term of an entry, so this only looks through
-/// variants that wrap the whole message.
-pub(super) fn term(message: &Value) -> Option<u64> {
-    let Value::Record { fields, .. } = message else { return None };
+/// The fields of a message itself. This looks through variants that wrap the whole message, but into no other struct.
+fn own_fields(message: &Value) -> &[(String, Value)] {
+    let Value::Record { fields, .. } = message else { return &[] };
     match &fields[..] {
-        [(name, inner)] if name == "0" => term(inner),
-        _ => number(&fields.iter().find(|(name, _)| name == "term")?.1),
+        [(name, inner)] if name == "0" => own_fields(inner),
+        fields => fields,
     }
+}
+
+/// The term of a message's sender or of an entry, as that has it.
+pub(super) fn term(message: &Value) -> Option<u64> {
+    number(&own_fields(message).iter().find(|(name, _)| name == "term")?.1)
+}
+
+/// The index and the term of each entry in an `AppendEntries`.
+pub(super) fn entries(message: &Value) -> Option<Vec<(u64, u64)>> {
+    let fields = own_fields(message);
+    let (_, previous) = fields.iter().find(|(name, _)| name.starts_with("prev") && !name.contains("term"))?;
+    let entries = fields.iter().find_map(|(_, field)| match field {
+        Value::List(items) => Some(items),
+        _ => None,
+    })?;
+
+    let indexes = number(previous)?.checked_add(1)?..=u64::MAX;
+    indexes.zip(entries).map(|(index, entry)| Some((index, term(entry)?))).collect()
 }
 
 /// A field of a server, or of the structs in it.
@@ -124,6 +141,22 @@ mod tests {
         }
         assert_eq!(term(&Value::of(&Message::Reply(Stamp { term: 3 }))), Some(3));
         assert_eq!(term(&Value::of(&Message::Append { leader_term: 3, prev: Stamp { term: 1 } })), None);
+    }
+
+    #[test]
+    fn entries_are_numbered_from_the_previous_index() {
+        #[derive(Serialize)]
+        struct Entry {
+            term: u64,
+        }
+        #[derive(Serialize)]
+        struct Append<E> {
+            prev_log_index: u64,
+            entries: Vec<E>,
+        }
+        let named = Append { prev_log_index: 4, entries: vec![Entry { term: 1 }, Entry { term: 3 }] };
+        assert_eq!(entries(&Value::of(&named)), Some(vec![(5, 1), (6, 3)]));
+        assert_eq!(entries(&Value::of(&Append { prev_log_index: 4, entries: vec![(1, 2)] })), None);
     }
 
     #[test]

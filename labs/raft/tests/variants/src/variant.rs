@@ -347,4 +347,6 @@ pub enum Flaw {
     RefusesInTermZero,
     /// A leader campaigns at its own timeout.
     LeaderCampaigns,
+    /// A leader leaves the entries of earlier terms out of its messages.
+    SendsOwnEntries,
 }

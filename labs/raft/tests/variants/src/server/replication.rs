@@ -28,11 +28,15 @@ impl VariantServer {
         }
         let rest = self.saved.log.after(from);
         let count = if self.variant.batch == Batch::One { rest.len().min(1) } else { rest.len() };
+        let mut slots = rest[..count].to_vec();
+        if self.has(Flaw::SendsOwnEntries) {
+            slots.retain(|slot| slot.term == self.saved.term);
+        }
         let message = Message::Append(Append {
             term: self.saved.term,
             prev: from,
             prev_term: self.term_of(from).unwrap(),
-            slots: rest[..count].to_vec(),
+            slots,
             commit: self.commit,
             round: self.round(),
         });
