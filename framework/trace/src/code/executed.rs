@@ -87,8 +87,13 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         if model.records_wrong_result(*number) {
             lines.retain(|line| line.function.name != "send_command");
         }
-        let ranked =
+        let mut ranked =
             if suspects.contains(number) { rank(&lines, |file| is_of_lab(file, lab)) } else { Vec::new() };
+        // What a restart loses was either not saved or not read back, so the first two lines include one of the restart.
+        let of_restart = ranked.iter().position(|line| !has_run(line.function.file, line.number));
+        if let Some(place @ 2..) = of_restart {
+            ranked[1..=place].rotate_right(1);
+        }
         let suspect = |line: &Line<'_>| {
             let deed = if has_run(line.function.file, line.number) {
                 let mut effects = kept.iter().filter(|site| site.kind != SiteKind::Handler);
@@ -237,6 +242,18 @@ mod tests {
         );
         let ran = model.sites(2).iter().filter(|site| site.kind == SiteKind::Ran);
         assert_eq!(ran.map(|site| &site.file).collect::<Vec<_>>(), ["a.rs"]);
+    }
+
+    #[test]
+    fn a_line_of_the_restart_is_among_the_first_two() {
+        let telling = |name: &str| format!("fn {name}(&mut self) {{\n    let ok = last == log;\n}}");
+        let files = [
+            ("a.rs", &*telling("a"), 2),
+            ("b.rs", &*telling("b"), 2),
+            ("c.rs", &*telling("c"), 2),
+            ("d.rs", "fn recover(&mut self) {\n    load();\n}", Counting::RESTART),
+        ];
+        assert_eq!(listed(&files).0[1], "d.rs:2: recover would run this line in a restart after it");
     }
 
     #[test]
