@@ -106,7 +106,7 @@ const EXPLAINED: [(&str, &str, &str, &str); 19] = [
         "batching+SendsOwnEntries",
         "part3",
         "t20_search_shorter_log_of_the_same_term",
-        "puts an entry of term 2 there",
+        "but its Append to server2 puts",
     ),
     // The server led an earlier term until this message.
     ("naive+SavesLate", "part4", "t10_search_removed_entries_stay_removed", "before it had persisted"),

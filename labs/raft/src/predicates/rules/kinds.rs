@@ -77,13 +77,13 @@ fn last_layer_of(property: &str) -> Option<Layer> {
     Some(match property {
         "terms never decrease"
         | "one vote a term"
-        | "leaders were candidates"
         | "only entries of its own term are committed by a leader"
         | "commit_index never decreases"
         | "last_applied never decreases"
         | "a message from the leader postpones the election" => Layer::Step,
         "term, vote and log are persisted" | "snapshots are persisted" => Layer::Disk,
         "election safety"
+        | "leaders were candidates"
         | "a leader has the votes of a majority"
         | "a minority elects no leader"
         | "old votes elect no leader" => Layer::Election,
@@ -124,6 +124,11 @@ mod tests {
         }
         assert_eq!(bearing(wrong_vote, "election safety"), Bearing::Possible);
         assert_eq!(wrong_vote.bearing(Symptom::Stall, false), Bearing::Likely);
+    }
+
+    #[test]
+    fn a_leader_that_adopts_a_term_leads_it_without_an_election() {
+        assert_eq!(bearing(Kind::Safety(Layer::Election), "leaders were candidates"), Bearing::Likely);
     }
 
     #[test]

@@ -2,8 +2,9 @@
 
 use framework::testing::predicate::Breach;
 
+use super::values::SentEntry;
 use super::{Change, Servers, values};
-use crate::inspect::{Inspect, Role};
+use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::{describe, term_at};
 
 /// The step of a follower, and the first index at which it changes its log other than by compaction.
@@ -31,11 +32,22 @@ fn false_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let leader = sender.state?;
     let message = &sender.envelope.message;
 
-    let is_false =
-        |(index, term): &(u64, u64)| *index >= leader.first_index() && term_at(leader, *index) != Some(*term);
-    let (index, term) = values::entries(&message.value())?.into_iter().find(is_false)?;
+    let is_false = |sent: &SentEntry| {
+        let has_other_command = match (leader.entry(sent.index).map(|entry| entry.kind), &sent.command) {
+            (Some(EntryKind::Command(own)), Some((client, sequence))) => {
+                own.client.to_string() != *client || own.sequence != *sequence
+            }
+            _ => false,
+        };
+        sent.index >= leader.first_index()
+            && (term_at(leader, sent.index) != Some(sent.term) || has_other_command)
+    };
+    let SentEntry { index, term, command } = values::entries(&message.value())?.into_iter().find(is_false)?;
+
+    let sent =
+        command.map_or("an entry".to_owned(), |(client, sequence)| format!("{client}'s command {sequence}"));
     let reason = format!(
-        "{} has {} at index {index}, but its {} to {} puts an entry of term {term} there (§5.3)",
+        "{} has {} at index {index}, but its {} to {} puts {sent} of term {term} there (§5.3)",
         sender.address,
         describe(leader.entry(index)),
         message.kind(),

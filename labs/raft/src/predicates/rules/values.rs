@@ -53,8 +53,17 @@ pub(super) fn term(message: &Value) -> Option<u64> {
     number(&own_fields(message).iter().find(|(name, _)| name == "term")?.1)
 }
 
-/// The index and the term of each entry in an `AppendEntries`.
-pub(super) fn entries(message: &Value) -> Option<Vec<(u64, u64)>> {
+/// An entry in an `AppendEntries`.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct SentEntry {
+    pub(super) index: u64,
+    pub(super) term: u64,
+    /// The client and the number of its command, if it has one.
+    pub(super) command: Option<(String, u64)>,
+}
+
+/// The entries in an `AppendEntries`.
+pub(super) fn entries(message: &Value) -> Option<Vec<SentEntry>> {
     let fields = own_fields(message);
     let (_, previous) = fields.iter().find(|(name, _)| name.starts_with("prev") && !name.contains("term"))?;
     let entries = fields.iter().find_map(|(_, field)| match field {
@@ -63,7 +72,16 @@ pub(super) fn entries(message: &Value) -> Option<Vec<(u64, u64)>> {
     })?;
 
     let indexes = number(previous)?.checked_add(1)?..=u64::MAX;
-    indexes.zip(entries).map(|(index, entry)| Some((index, term(entry)?))).collect()
+    let sent = |(index, entry)| Some(SentEntry { index, term: term(entry)?, command: command(entry) });
+    indexes.zip(entries).map(sent).collect()
+}
+
+/// The client and the number of the first `AmoCommand` in a value.
+fn command(value: &Value) -> Option<(String, u64)> {
+    let is_command = |part: &&Value| matches!(part, Value::Record { name, .. } if name == "AmoCommand");
+    let command = value.parts().into_iter().map(|(_, part)| part).find(is_command)?;
+    let Value::Address(client) = field(command, "client")? else { return None };
+    Some((client.clone(), number(field(command, "sequence")?)?))
 }
 
 /// A field of a server, or of the structs in it.
@@ -148,14 +166,23 @@ mod tests {
         #[derive(Serialize)]
         struct Entry {
             term: u64,
+            command: Option<clientserver::AmoCommand<()>>,
         }
         #[derive(Serialize)]
         struct Append<E> {
             prev_log_index: u64,
             entries: Vec<E>,
         }
-        let named = Append { prev_log_index: 4, entries: vec![Entry { term: 1 }, Entry { term: 3 }] };
-        assert_eq!(entries(&Value::of(&named)), Some(vec![(5, 1), (6, 3)]));
+        let command = clientserver::AmoCommand { client: Address::client(2), sequence: 7, command: () };
+        let log = vec![Entry { term: 1, command: None }, Entry { term: 3, command: Some(command) }];
+
+        assert_eq!(
+            entries(&Value::of(&Append { prev_log_index: 4, entries: log })).unwrap(),
+            [
+                SentEntry { index: 5, term: 1, command: None },
+                SentEntry { index: 6, term: 3, command: Some(("client2".to_owned(), 7)) }
+            ]
+        );
         assert_eq!(entries(&Value::of(&Append { prev_log_index: 4, entries: vec![(1, 2)] })), None);
     }
 
