@@ -98,7 +98,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 8,
                 "leader_reachable",
-                "One, three and five servers can elect a leader, other candidates follow it, and another one can replace it",
+                "Groups of one, three and five servers elect a leader; losing candidates follow it, and a new leader can replace it",
                 t08::<D>,
             )
             .points(7)

@@ -120,7 +120,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 7,
                 "no_old_majority",
-                "Without a majority of the old voters nothing changes, until it is back",
+                "A membership change waits until a majority of the old voters is reachable",
                 runs::without_the_old_majority::<D>,
             )
             .points(3)
@@ -130,7 +130,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 8,
                 "no_new_majority",
-                "Without a majority of the new voters nothing changes, until it is back",
+                "A membership change waits until a majority of the new voters is reachable",
                 runs::without_the_new_majority::<D>,
             )
             .points(3)
@@ -247,7 +247,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 19,
                 "change_commits",
-                "C_old,new is committed, then C_new, then the commands of clients",
+                "C_old,new is committed, then C_new; commands of clients are still committed afterwards",
                 quorums::a_change_commits::<D>,
             )
             .points(5)
@@ -281,7 +281,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 22,
                 "candidates_need_their_configuration",
-                "The leader fails at each stage of a change: a candidate needs the majorities of its own log's configuration",
+                "Whenever a leader is lost during a change, a candidate needs the majorities of the latest configuration in its log",
                 quorums::candidates_need_their_configuration::<D>,
             )
             .points(6)
@@ -458,7 +458,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 38,
                 "snapshots",
-                "A snapshot has the configuration of its last entry, for restarts and for servers that lag behind",
+                "A snapshot stores the configuration in force at its last index; restarted and lagging servers use it",
                 history::configurations_in_snapshots::<D>,
             )
             .points(3)

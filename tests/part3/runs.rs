@@ -265,8 +265,9 @@ pub(crate) fn back_over_conflicts<D: Design + Default>(test: &mut RunTest) -> Re
     }
     check!(
         longest >= Some(u64::from(CONFLICTS)),
-        "{} leads the servers that it reaches, and {CONFLICTS} clients sent it commands, but its log ends at {longest:?}",
-        first.leader
+        "{} is a leader that is cut off from the majority, and should have appended the commands of {CONFLICTS} clients, but its log ends at index {}",
+        first.leader,
+        longest.unwrap_or(0)
     );
     // The other servers commit as many. Then all are connected again, and clients send no more commands.
     talk.elect(&followers[1..], first.term)?;

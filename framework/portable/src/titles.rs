@@ -105,6 +105,10 @@ mod tests {
         assert_eq!(title("a log ends after index 3"), "a log is longer than 3 entries");
         assert_eq!(stage_title("server2 wins, perhaps"), "server2 wins (optional)");
         assert_eq!(title("server1 is in no term after 2"), "the term of server1 does not rise above 2");
+        assert_eq!(
+            title("server1 knows {server2} to be committed"),
+            "server1 knows that the configuration {server2} is committed"
+        );
         assert_eq!(title("my lamp stands"), "my lamp stands");
     }
 

@@ -296,8 +296,8 @@ impl Network {
         let stopped = |network: &Self| names(nodes.iter().filter(|node| !network.may_fire(**node)));
         match stopped(self) {
             now if now == stopped(before) => {}
-            now if now.is_empty() => parts.push("all timers fire again".to_owned()),
-            now => parts.push(format!("no timer fires at {now}")),
+            now if now.is_empty() => parts.push("no timer is paused any more".to_owned()),
+            now => parts.push(format!("the timers of {now} are paused")),
         }
         let chances = |it: &Self| (it.deliver.clone(), it.duplicate.clone(), it.hold_back.clone());
         match chances(self) {
@@ -424,7 +424,7 @@ mod tests {
         assert_eq!(after(&|it| it.heal().receiver(c, false)), "server1, server2 cannot reach server3");
         assert_eq!(
             after(&|it| it.heal().node_timers(B, false)),
-            "all links work again; no timer fires at server2"
+            "all links work again; the timers of server2 are paused"
         );
         assert_eq!(after(&Network::unreliable), "the rates of lost, duplicated or delayed messages change");
         assert_eq!(after(&Network::reliable), "the network is reliable again");

@@ -102,7 +102,7 @@ impl fmt::Display for Wait {
         if counts().any(|to| to.duplicated > 0) {
             write!(
                 f,
-                "; with duplicates and earlier ones, {} arrived",
+                "; {} arrived in that time, counting the network's duplicates",
                 counts().map(|to| to.delivered).sum::<u64>()
             )?;
         } else {
@@ -117,7 +117,7 @@ impl fmt::Display for Wait {
         }
         let silent: Vec<&Address> = silent.iter().map(|(node, ..)| node).collect();
         if !silent.is_empty() {
-            write!(f, "; {} never answered", list(&silent))?;
+            write!(f, "; {} got some, and never answered", list(&silent))?;
         }
         Ok(())
     }

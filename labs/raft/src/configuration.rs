@@ -66,7 +66,7 @@ impl fmt::Display for Configuration {
             write!(f, " with learners {}", set(&self.learners))?;
         }
         if !self.learners_next.is_empty() {
-            write!(f, ", then also {}", set(&self.learners_next))?;
+            write!(f, " ({} to become learners)", set(&self.learners_next))?;
         }
         Ok(())
     }
@@ -90,7 +90,7 @@ mod tests {
         assert!(joint.is_joint() && !simple.is_joint());
         assert_eq!(
             joint.to_string(),
-            "{server1, server2} → {server2, server3} with learners {server4}, then also {server1}"
+            "{server1, server2} → {server2, server3} with learners {server4} ({server1} to become learners)"
         );
         assert_eq!(joint.members(), (1..=4).map(server).collect());
     }

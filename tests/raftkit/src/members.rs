@@ -155,6 +155,7 @@ pub fn none_has<N: Node + Inspect>(servers: &[Address], wanted: &Configuration) 
 /// `server` knows a configuration like this one to be committed.
 pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
+    // Shown as "server1 knows that the configuration {server2} is committed".
     about(server, format!("{server} knows {wanted} to be committed"), move |node: &N| {
         places(node, &wanted).any(|index| index <= node.commit_index())
     })

@@ -62,7 +62,7 @@ fn needs(failing: &[Failing<'_>], width: usize) -> Vec<Line> {
     }
 
     let mut lines = wrapped(
-        "Every failing test needs something from an earlier part. Write what you have skipped first:",
+        "Every failing test needs something from an earlier part. If you have skipped it, write it first:",
         width,
     );
     lines.extend(tests.iter().map(|(feature, records)| format!("  {feature}: {}", names(records))));

@@ -10,7 +10,7 @@ use portable::os::terminal;
 use trace::model::line::Line;
 use trace::numbers::counted;
 use trace::text::{fit, wrapped};
-use trace::titles::{stage_title, with_titles};
+use trace::titles::stage_title;
 
 use crate::causes::{self, Failing};
 use crate::diagnosis::{Diagnosis, Explained, short_name};
@@ -156,7 +156,7 @@ impl Console {
             }
             lines.extend_from_slice(&diagnosis.events);
         } else if !is_first {
-            lines.extend(record.message.iter().map(|message| fit(&with_titles(message), self.width)));
+            lines.push(fit(&diagnosis.explained.brief, self.width));
         }
         let mut lines = Vec::from_iter(lines.iter().map(|line| format!("  {line}")));
 

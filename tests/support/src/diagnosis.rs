@@ -7,7 +7,7 @@ use format::TestRecord;
 use trace::TraceFile;
 use trace::file::SiteKind;
 use trace::model::line::Line;
-use trace::text::{Explanation, UNCUT, fit, folded};
+use trace::text::{Explanation, UNCUT, fit, folded, one_line};
 use trace::titles::{stage_title, with_titles};
 
 use crate::context::command;
@@ -57,6 +57,8 @@ pub(crate) struct Explained {
     pub(crate) is_located: bool,
     /// Whether a build has failed to give the lines that ran.
     pub(crate) has_problem: bool,
+    /// The first sentence, in one line.
+    pub(crate) brief: String,
     pub(crate) lines: Vec<Line>,
     /// The lines that a build adds or changes.
     pub(crate) source: Vec<Line>,
@@ -92,6 +94,7 @@ impl Explainable {
             has_code: explanation.handler.is_some() || !explanation.places.is_empty(),
             is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
             has_problem,
+            brief: one_line(explanation.brief()),
             lines: explanation.lines(model.as_ref(), self.width),
             source,
             rule: explanation.rule,

@@ -164,8 +164,8 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> F
         failure.say("The search ended early, because the nodes get stuck even if no message is lost.");
     } else if is_spent {
         failure.say(format!(
-            "Long random runs did not get there either. Either it is impossible, or your design has too many states on the way; \
-             `cargo lab doctor {}` shows which fields multiply them.",
+            "Long random runs did not get there either. Either your code cannot reach the goal, or it has too many states to search; \
+             `cargo lab doctor {}` shows which fields have the most values.",
             stage.context.lab
         ));
     }
@@ -173,10 +173,15 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck: bool) -> F
         failure.lines.extend(crate::text::coverage(&results.coverage, stage.context.notes));
         return failure;
     };
-    missed.lines().iter().for_each(|line| failure.say(line));
-    if let Some(near) = missed.goals.first() {
-        let rules = if stage.context.verdict_only { &[][..] } else { &stage.context.rules };
-        let wrong = replayer::way_to_wrong_step(&near.trace, stage.settings, rules);
+    let rules = if stage.context.verdict_only { &[][..] } else { &stage.context.rules };
+    let nearest = missed.goals.first();
+    let wrong = nearest.and_then(|near| replayer::way_to_wrong_step(&near.trace, stage.settings, rules));
+    // These lines are about the path to the nearest state, which is then not the one that is shown.
+    if wrong.is_none() {
+        missed.lines().iter().for_each(|line| failure.say(line));
+    }
+
+    if let Some(near) = nearest {
         let end = if wrong.is_some() { "a wrong step" } else { "the nearest state" };
         let way = Results { trace: wrong.or_else(|| Some(near.trace.clone())), ..results.clone() };
         let file = add_trace(&mut failure, stage, &way);

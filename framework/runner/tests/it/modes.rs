@@ -59,7 +59,7 @@ fn nodes_come_crash_restart_and_go() {
                 && texts.contains(&"server9 is removed".to_owned())
         );
         run.network(|network| network.node_timers(SERVER, false));
-        assert_eq!(run.trace().notes.last().unwrap().text, "no timer fires at server1");
+        assert_eq!(run.trace().notes.last().unwrap().text, "the timers of server1 are paused");
         let text = run.trace().to_string();
         assert!(text.contains("server9 starts") && text.contains("server1 restarts"), "{text}");
     }

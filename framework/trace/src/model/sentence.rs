@@ -3,7 +3,6 @@
 use std::fmt::Display;
 
 use super::Model;
-use super::label::count;
 use crate::file::{Happening, Timer};
 use crate::values::ValueId;
 
@@ -60,7 +59,8 @@ impl Sentence {
 
 /// The end of a sentence about a node that crashes in a handler, after this many calls of `persist`.
 pub(crate) fn interruption(calls: usize) -> String {
-    let earlier =
-        if calls > 0 { format!(" (after {})", count(calls, "earlier call")) } else { String::new() };
-    format!(", and crashes before it persists{earlier}")
+    match calls {
+        0 => ", and crashes before it persists".to_owned(),
+        _ => format!(", and crashes before `persist` number {}", calls + 1),
+    }
 }

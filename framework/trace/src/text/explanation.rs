@@ -24,7 +24,7 @@ const PLACES_MAX: usize = 3;
 const NODES_MAX: usize = 9;
 /// The largest number of lines of the first sentence, and of any other.
 const HEADING_LINES: usize = 12;
-const SENTENCE_LINES: usize = 4;
+const SENTENCE_LINES: usize = 6;
 /// The longest text of a message.
 pub(super) const MESSAGE_MAX: usize = 160;
 /// The largest number of functions that are named beside a handler.

@@ -115,8 +115,8 @@ pub(super) fn cut_off(model: &Model) -> Option<String> {
         ));
     }
     Some(match file.ending().and_then(|ending| ending.settled) {
-        Some(0) => format!("{cut}; the table never changes"),
-        Some(event) => format!("{cut}; the table last changes in event {event}"),
+        Some(0) => format!("{cut}; nothing in the table ever changes"),
+        Some(event) => format!("{cut}; nothing in the table changes after event {event}"),
         None => cut,
     })
 }
@@ -147,7 +147,7 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
         let fate = if may_be_ignored { "is lost or has no effect" } else { "does not arrive in this trace" };
         return match stall.ignored {
             Some(event) => format!(
-                "waiting: {client} gets no answer. In event {event}, {to} receives this from {from}, and sends nothing new: {text}"
+                "waiting: {client} gets no answer. In event {event}, {to} sends nothing new after it receives this from {from}: {text}"
             ),
             None => format!(
                 "waiting: {client} gets no answer. The last message for its command, sent by {from} to {to} {sent}, {fate}: {text}"
@@ -197,7 +197,7 @@ pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     changes.extend((more > 0).then(|| format!("and {more} other fields")));
     let fields = match &changes[..] {
         [] => format!("it has the same fields as before event {number}"),
-        changes => format!("these differ from before: {}", changes.join(", ")),
+        changes => format!("it has not restored these fields, which may be right: {}", changes.join(", ")),
     };
     let timers = loss.timers.iter().map(|kind| format!("; its timer {kind} is gone"));
     Some(format!("{crash}; after its restart in event {restart}, {fields}{}", timers.collect::<String>()))

@@ -24,6 +24,8 @@ fn without_leader(model: &Model) -> Option<String> {
     }
 
     Some(match (0..model.len()).rfind(|step| some_node_is(&[LEADER], *step)) {
+        // The run may have had leaders after the end of its trace.
+        Some(_) if model.is_cut() => return None,
         Some(step) => format!("no server is leader from event {} on", model.number(step + 1)),
         // The trace of a long run has no states of its earlier events.
         None if model.number(0) > 0 => {

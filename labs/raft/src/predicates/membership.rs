@@ -54,7 +54,7 @@ pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>)
                 }
                 let holders = Group::holders(servers, index, entry.term);
                 return Outcome::fails(format!(
-                    "{server} has a configuration at index {newest} before the one at index {index} is committed, which is on {}",
+                    "{server} has a new configuration at index {newest}, although the previous one, at index {index}, is stored on {}",
                     shortfall(configuration, &holders)
                 ))
                 .blaming(server, "log");
@@ -79,7 +79,7 @@ pub fn configurations_are_well_formed<N: Node + Inspect>(group: &Group<N>) -> Pr
             && earlier.iter().all(|(_, other)| other == newest)
         {
             let reason = format!(
-                "{server} has the configuration {newest} {REPEATS_MAX} times in a row, up to index {index}"
+                "the log of {server} has {REPEATS_MAX} entries in a row with the configuration {newest}, up to index {index}"
             );
             return Outcome::fails(format!("{reason}: the change never ends")).blaming(server, "log");
         }
@@ -111,7 +111,9 @@ fn wrong_in(configuration: &Configuration) -> Option<String> {
         return Some(format!("{both} is both learner and voter"));
     }
     let next = learners_next.iter().find(|next| !outgoing.contains(next) || voters.contains(next));
-    next.map(|next| format!("{next} is to become a learner, but is not an outgoing voter"))
+    next.map(|next| {
+        format!("{next} is in `learners_next`, which is only for the voters that a C_old,new removes")
+    })
 }
 
 fn wrong_after(before: &Configuration, configuration: &Configuration) -> Option<String> {

@@ -23,7 +23,7 @@ pub(crate) fn of_a_lock(_: &str, ran: &Ran) -> Result<(), Failed> {
 
 fn says(Ran { printed, .. }: &Ran, facts: &[&str]) -> Result<(), Failed> {
     let text = Vec::from_iter(printed.split_whitespace()).join(" ");
-    let table = ["at the end config leader shards", "the table last changes in event"];
+    let table = ["at the end config leader shards", "nothing in the table changes after event"];
 
     if let Some(missing) = facts.iter().chain(&table).find(|fact| !text.contains(**fact)) {
         return Err(format!("it lacks `{missing}`:\n{printed}").into());

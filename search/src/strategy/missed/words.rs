@@ -64,11 +64,11 @@ impl Obstacles {
     /// Returns what did not happen, one kind a line.
     fn lines(&self) -> Vec<String> {
         let lists = [
-            ("handlers that never had any effect in this search", &self.without_effect),
+            ("handlers that had no effect once this search had begun", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
             (
-                "links that this search blocks, with all that was ever sent on them",
+                "links that are blocked since this search began, and the messages in them",
                 &held(&self.held_messages),
             ),
             ("timers that this search does not fire", &held(&self.held_timers)),
@@ -77,7 +77,7 @@ impl Obstacles {
             lists.into_iter().filter_map(|(what, names)| list(what, names)).collect();
         let prunes = self.prunes.iter().filter(|(_, states)| *states > 0);
         lines.extend(prunes.map(|(prune, states)| {
-            format!("the search did not go past {} in which `{prune}` holds", counted(*states, "state"))
+            format!("a path ends once `{prune}` holds, which it did in {}", counted(*states, "state"))
         }));
         // Last: in a lab with several parts, most of these belong to other ones.
         lines.extend(
@@ -126,9 +126,9 @@ mod tests {
             ..Obstacles::default()
         };
         insta::assert_snapshot!(obstacles.lines().join("\n"), @r"
-        handlers that never had any effect in this search: a, b, c, d, and 2 more
-        links that this search blocks, with all that was ever sent on them: server1 → client1 (3 Reply)
-        the search did not go past 1 state in which `all clients are done` holds
+        handlers that had no effect once this search had begun: a, b, c, d, and 2 more
+        links that are blocked since this search began, and the messages in them: server1 → client1 (3 Reply)
+        a path ends once `all clients are done` holds, which it did in 1 state
         messages that were never sent: Vote
         ");
         assert!(Obstacles::default().lines().is_empty());

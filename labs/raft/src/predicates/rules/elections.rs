@@ -85,11 +85,16 @@ pub(super) fn vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<
     if !is_request || before.current_term() == term || after.voted_for().is_some() {
         return None;
     }
-    let ends = Some((log_end(before)?, log_end(start.after)?)).filter(|(own, theirs)| theirs >= own)?;
+    let (own, theirs) = (log_end(before)?, log_end(start.after)?);
+    if theirs < own {
+        return None;
+    }
+
+    let candidate = sender.address;
     let reason = format!(
-        "{server} recorded no vote for {}, the first to ask in term {term}, whose log was not behind its own (§5.2): {}",
-        sender.address,
-        compared(server, ends)
+        "{server} did not vote for {candidate} in term {term}, although {candidate} asked first and is up to date (§5.2): the log of \
+         {candidate} ended at index {} with term {}, and that of {server} at index {} with term {}",
+        theirs.1, theirs.0, own.1, own.0
     );
     let is_final = servers.never(number, &|later, _| later.voted_for() == Some(sender.address));
     is_final.then(|| false_request(servers, &sender).unwrap_or_else(|| Breach::at(number, reason)))

@@ -24,16 +24,20 @@ fn appended<'s>(servers: &'s Servers<'_, '_>, number: usize) -> Option<(Change<'
 }
 
 pub(super) fn one_change_at_a_time(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let (Change { server, after, .. }, (index, old), (_, new)) = appended(servers, number)?;
-    let reason =
-        format!("{server} appended {new} before it knew {old} at index {index} to be committed (§6)");
+    let (Change { server, after, .. }, (index, _), (_, new)) = appended(servers, number)?;
+    let reason = format!(
+        "{server} appended the configuration {new} too early: its commit index has not reached the previous configuration, at index {index} (§6)"
+    );
     (index > after.commit_index()).then(|| Breach::at(number, reason))
 }
 
 pub(super) fn learners_stay(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, .. }, (_, old), (_, new)) = appended(servers, number)?;
     let lost = &(&old.learners | &old.learners_next) - &new.members();
-    let reason = format!("{server} went from {old} to {new}, which drops {} (§6)", names(lost.clone()));
+    let reason = format!(
+        "{server} appended the configuration {new}, which must also have {} as a learner (§6)",
+        names(lost.clone())
+    );
     ((old.is_joint() || new.is_joint()) && !lost.is_empty()).then(|| Breach::at(number, reason))
 }
 
@@ -69,10 +73,8 @@ pub(super) fn answers_are_committed(servers: &Servers<'_, '_>, number: usize) ->
             .any(|(index, configuration)| index <= state.commit_index() && fits(configuration))
     };
     let reason = format!(
-        "{} answered command {} of {} before such a configuration was committed (§6)",
-        reply.from,
-        done + 1,
-        reply.to
+        "{} answered {command:?} from {}, although no committed configuration matches that answer yet (§6)",
+        reply.from, reply.to
     );
     (!fits(servers.bootstrap) && !servers.past(replied).any(has_committed))
         .then(|| Breach::at(replied, reason))

@@ -127,10 +127,17 @@ pub(super) fn voters_time_out(servers: &Servers<'_, '_>, number: usize) -> Optio
     let since =
         path.events_at(server, number).rev().take_while(|at| servers.at(*at, server).is_some() && lacks(at));
     let alone = is_quorum(servers.configuration(state), |voter| voter == server);
+    let since = since.last().filter(|_| !alone)?;
+
+    let later = if since == number {
+        String::new()
+    } else {
+        format!(", and still none in event {number}, when it needs one")
+    };
     let reason = format!(
-        "{server} has no election timer after this step, so from event {number} on it can never start an election (§5.2)"
+        "{server} has no election timer after this step{later}; so it can never start an election (§5.2)"
     );
-    Some(Breach::at(since.last().filter(|_| !alone)?, reason))
+    Some(Breach::at(since, reason))
 }
 
 pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {

@@ -115,12 +115,12 @@ pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize
     let deed = if before.role() != Role::Follower && after.role() == Role::Follower {
         "became a follower".to_owned()
     } else if servers.path.changed(number) {
-        "changed its state".to_owned()
+        "changed its fields".to_owned()
     } else {
         format!("reset its timer {}", servers.restarted_timer(number)?.kind())
     };
     let reason = format!(
-        "{server}, in term {term}, {deed} on a message that {} sent as the leader of term {theirs} (§5.1)",
+        "{server}, in term {term}, {deed} on a stale message, which {} sent as the leader of term {theirs}; it must only refuse that (§5.1)",
         sender.address
     );
     Some(servers.by_term(number, reason))
