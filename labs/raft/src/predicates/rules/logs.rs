@@ -44,6 +44,12 @@ fn false_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     };
     let SentEntry { index, term, command } = values::entries(&message.value())?.into_iter().find(is_false)?;
 
+    // Messages may number entries in their own way.
+    let mut received = (1..=number).filter_map(|number| servers.path.received(number));
+    if !received.any(|(envelope, _)| values::counts_from_one(&envelope.message.value())) {
+        return None;
+    }
+
     let sent =
         command.map_or("an entry".to_owned(), |(client, sequence)| format!("{client}'s command {sequence}"));
     let reason = format!(

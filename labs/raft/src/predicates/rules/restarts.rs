@@ -5,6 +5,7 @@ use framework::testing::predicate::{Breach, Rule};
 use framework::testing::{Envelope, Event};
 
 use super::probe::Server;
+use super::values;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::persistence::lost;
@@ -35,10 +36,15 @@ pub(super) fn persists_before_sending<N: Node + Inspect>(group: &Group<N>) -> Ru
             role => role == Role::Candidate,
         };
         let is_new = |sent: &Envelope| !before.any_envelope(|old| old == sent);
+        // A leader may still send what it has buffered, before it steps down.
+        let is_of_new_role = |sent: &Envelope| {
+            started.role() != Role::Leader
+                || values::term(&sent.message.value()) == Some(finished.current_term())
+        };
         let to = after
             .envelopes()
             .iter()
-            .find(|sent| sent.from == *server && is_promise(sent.to) && is_new(sent))?
+            .find(|sent| sent.from == *server && is_promise(sent.to) && is_new(sent) && is_of_new_role(sent))?
             .to;
         let (_, now, _) = lost(&finished, &group.restarted(*server, after.durable(*server))?)?;
         let reason = format!("{server} sent {to} a message before it had persisted that it {now} (Figure 2)");

@@ -62,16 +62,25 @@ pub(super) struct SentEntry {
     pub(super) command: Option<(String, u64)>,
 }
 
-/// The entries in an `AppendEntries`.
+/// The index or the term of the entry before those in an `AppendEntries`.
+fn previous(message: &Value, is_term: bool) -> Option<u64> {
+    let is_wanted = |name: &str| name.starts_with("prev") && name.contains("term") == is_term;
+    number(&own_fields(message).iter().find(|(name, _)| is_wanted(name))?.1)
+}
+
+/// Whether an `AppendEntries` shows that its design numbers entries from 1: no entry has term 0, so index 0 is before the first.
+pub(super) fn counts_from_one(message: &Value) -> bool {
+    previous(message, false) == Some(0) && previous(message, true) == Some(0)
+}
+
+/// The entries in an `AppendEntries`, if they are [numbered from 1](counts_from_one).
 pub(super) fn entries(message: &Value) -> Option<Vec<SentEntry>> {
-    let fields = own_fields(message);
-    let (_, previous) = fields.iter().find(|(name, _)| name.starts_with("prev") && !name.contains("term"))?;
-    let entries = fields.iter().find_map(|(_, field)| match field {
+    let entries = own_fields(message).iter().find_map(|(_, field)| match field {
         Value::List(items) => Some(items),
         _ => None,
     })?;
 
-    let indexes = number(previous)?.checked_add(1)?..=u64::MAX;
+    let indexes = previous(message, false)?.checked_add(1)?..=u64::MAX;
     let sent = |(index, entry)| Some(SentEntry { index, term: term(entry)?, command: command(entry) });
     indexes.zip(entries).map(sent).collect()
 }
@@ -184,6 +193,17 @@ mod tests {
             ]
         );
         assert_eq!(entries(&Value::of(&Append { prev_log_index: 4, entries: vec![(1, 2)] })), None);
+    }
+
+    #[test]
+    fn index_zero_with_a_term_is_the_first_entry_of_a_design_that_counts_from_zero() {
+        #[derive(Serialize)]
+        struct Append {
+            prev_term: u64,
+            prev: u64,
+        }
+        assert!(counts_from_one(&Value::of(&Append { prev_term: 0, prev: 0 })));
+        assert!(!counts_from_one(&Value::of(&Append { prev_term: 1, prev: 0 })));
     }
 
     #[test]
