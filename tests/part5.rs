@@ -34,7 +34,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 1,
                 "state_is_bounded",
-                "The size of a server depends on the contents of the store, not on the number of writes",
+                "A server's state grows with the stored data, not with the number of writes",
                 runs::state_is_bounded::<D>,
             )
             .points(5),

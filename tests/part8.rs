@@ -292,7 +292,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 23,
                 "learners_do_not_count",
-                "Learners store entries and vote, but neither count for majorities nor start elections",
+                "Learners store entries, but never count for a majority or start an election",
                 quorums::learners_do_not_count::<D>,
             )
             .points(3)

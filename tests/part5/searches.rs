@@ -170,7 +170,7 @@ pub(crate) fn votes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let mut script = Script::<D::Server>::new(search);
     let compacted = compacted::<D>(&mut script, 3, &start)?;
     let term = latest_term::<D::Server>(&compacted.view());
-    // Shown as "server3 starts an election with an empty log".
+    // Shown as "server3, which lags behind, starts an election".
     let stage = script.stage("server3, which lacks everything, stands", only(&THREE, &[S3]), term + 2);
     // Messages of server1 may still bring it some or all of the entries; with all of them it may be elected.
     let last = compacted.view().node::<D::Server>(S1).map_or(0, Inspect::last_index);

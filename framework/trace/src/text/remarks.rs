@@ -197,7 +197,9 @@ pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     changes.extend((more > 0).then(|| format!("and {more} other fields")));
     let fields = match &changes[..] {
         [] => format!("it has the same fields as before event {number}"),
-        changes => format!("it has not restored these fields, which may be right: {}", changes.join(", ")),
+        changes => {
+            format!("it has lost these values (only volatile state may be lost): {}", changes.join(", "))
+        }
     };
     let timers = loss.timers.iter().map(|kind| format!("; its timer {kind} is gone"));
     Some(format!("{crash}; after its restart in event {restart}, {fields}{}", timers.collect::<String>()))

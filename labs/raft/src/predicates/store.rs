@@ -56,9 +56,10 @@ pub(super) fn wrong_value(
             KvResponse::GetResult { value } => Some(value),
             _ => None,
         };
-        let text = |value: Option<String>| value.map_or("no value".to_owned(), |v| format!("`{v}`"));
+        let text =
+            |value: Option<String>| value.map_or("no value".to_owned(), |v| format!("the value `{v}`"));
         (found != expected)
-            .then(|| format!("gives `{key}` {}, but its store has {}", text(expected), text(found)))
+            .then(|| format!("gives the key `{key}` {}, but its store has {}", text(expected), text(found)))
     })
 }
 

@@ -382,9 +382,9 @@ fn store_matches_log() {
     let mut once = log().applies(&[1, 3]);
     holds(&predicate, &World::new(&[once.clone()]));
     once.last_applied = 2;
-    insta::assert_snapshot!(fails(&predicate, &World::new(&[once])), @"server1 has applied its log up to index 2, which gives `k` `a`, but its store has `ab` [server1.application, server1.log]");
-    insta::assert_snapshot!(fails(&predicate, &World::new(&[log().applies(&[1, 2])])), @"server1 has applied its log up to index 2, which gives `k` `a`, but its store has `aa` [server1.application, server1.log]");
-    insta::assert_snapshot!(fails(&predicate, &World::new(&[log().applies(&[3])])), @"server1 has applied its log up to index 3, which gives `k` `ab`, but its store has `b` [server1.application, server1.log]");
+    insta::assert_snapshot!(fails(&predicate, &World::new(&[once])), @"server1 has applied its log up to index 2, which gives the key `k` the value `a`, but its store has the value `ab` [server1.application, server1.log]");
+    insta::assert_snapshot!(fails(&predicate, &World::new(&[log().applies(&[1, 2])])), @"server1 has applied its log up to index 2, which gives the key `k` the value `a`, but its store has the value `aa` [server1.application, server1.log]");
+    insta::assert_snapshot!(fails(&predicate, &World::new(&[log().applies(&[3])])), @"server1 has applied its log up to index 3, which gives the key `k` the value `ab`, but its store has the value `b` [server1.application, server1.log]");
 }
 
 #[test]

@@ -154,7 +154,7 @@ pub(super) fn acknowledges_what_it_has(servers: &Servers<'_, '_>, number: usize)
     others.into_iter().rev().find_map(|(_, sender)| {
         let entry = sender.state?.entry(index)?;
         let reason = format!(
-            "{} replied while it had {} at index {index}, and {} took that to acknowledge its own entry there (§5.3)",
+            "{} sent this reply while it had {} at index {index}; {} counted the reply for a different entry at that index (§5.3)",
             sender.address,
             describe(Some(entry)),
             change.server

@@ -122,7 +122,7 @@ pub(super) fn sessions_stay(servers: &Servers<'_, '_>, number: usize) -> Option<
         None => Breach::at(
             number,
             format!(
-                "{server} counts index {index} as applied, but its AmoApplication does not know that entry's command of {client} (§8)"
+                "{server} counts index {index} as applied, but its AmoApplication has no record of that command from {client}, and would execute a retry again (§8)"
             ),
         ),
     })

@@ -19,7 +19,7 @@ pub(super) fn term_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option
     let campaigns = new == theirs + 1 && after.voted_for() == Some(server);
     (theirs < new && !campaigns).then(|| {
         let reason = format!(
-            "{server} moved to term {new} on a message that {} sent in term {theirs} (§5.1; dissertation §9.6)",
+            "{server} moved to term {new} on a message from {}, which was itself only in term {theirs} (§5.1); a pre-vote changes no term",
             sender.address
         );
         servers.by_term(number, reason)
