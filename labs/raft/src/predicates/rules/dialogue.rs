@@ -87,7 +87,7 @@ impl<N: Node + Inspect> Group<N> {
 
 impl Dialogue {
     /// Runs copies of some servers until one is `done`. Of their messages to each other, only those `in_flight` arrive. `None` if a role
-    /// changes first, or a server waits for a choice.
+    /// changes first, a term decreases, or a server waits for a choice.
     pub(super) fn run(
         view: &View<'_>,
         servers: &[(Address, &dyn Server)],
@@ -144,8 +144,13 @@ impl Dialogue {
         }
         self.calls += 1;
 
-        let role = copy.role();
-        let (sent, timers) = copy.step(server, from, &input).filter(|_| copy.role() == role)?;
+        let (role, term) = (copy.role(), copy.current_term());
+        let (sent, timers) = copy.step(server, from, &input)?;
+        // A server that forgets its term breaks a safety rule, which names the true step.
+        if copy.role() != role || copy.current_term() < term {
+            return None;
+        }
+
         self.messages.extend(sent);
         self.set(server, timers);
         Some(())
