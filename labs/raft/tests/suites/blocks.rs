@@ -27,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 19] = [
+const EXPLAINED: [(&str, &str, &str, &str); 21] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -110,6 +110,9 @@ const EXPLAINED: [(&str, &str, &str, &str); 19] = [
     ),
     // The server led an earlier term until this message.
     ("naive+SavesLate", "part4", "t10_search_removed_entries_stay_removed", "before it had persisted"),
+    // The terms agree, so only the commands show the shift.
+    ("batching+ShiftsEntries", "part3", "t11_run_constant_repartition", "of term 1 there"),
+    ("batching+AppendsAgain", "part3", "t01_run_basic_agreement", "where its leader has no entry"),
 ];
 
 /// A case for each mistake.

@@ -349,4 +349,8 @@ pub enum Flaw {
     LeaderCampaigns,
     /// A leader leaves the entries of earlier terms out of its messages.
     SendsOwnEntries,
+    /// A leader leaves out the first of several entries, so the others move down by one index.
+    ShiftsEntries,
+    /// A follower appends the entries of a repeated message again.
+    AppendsAgain,
 }

@@ -32,6 +32,9 @@ impl VariantServer {
         if self.has(Flaw::SendsOwnEntries) {
             slots.retain(|slot| slot.term == self.saved.term);
         }
+        if self.has(Flaw::ShiftsEntries) && slots.len() > 1 && slots[0].term == slots[1].term {
+            slots.remove(0);
+        }
         let message = Message::Append(Append {
             term: self.saved.term,
             prev: from,
@@ -157,6 +160,9 @@ impl VariantServer {
                     self.note_change(change.clone());
                 }
             }
+        }
+        if self.has(Flaw::AppendsAgain) && new.is_none() {
+            slots.into_iter().for_each(|slot| self.saved.log.push(slot));
         }
         if self.has(Flaw::CutsOff) {
             self.cut(index);
