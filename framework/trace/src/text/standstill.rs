@@ -57,3 +57,38 @@ fn without_timer(model: &Model) -> Option<String> {
         )),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::picture::Row;
+
+    use super::*;
+    use crate::file::{Column, NodeInfo, Pictures};
+    use crate::{TraceFile, sample};
+
+    /// A run that misses its goal. All nodes begin as leaders, and follow from their first step on.
+    fn deposed() -> TraceFile {
+        let mut file = sample::unevaluated();
+        file.search.strategy = "run".to_owned();
+        file.verdict.kind = "goal-not-found".to_owned();
+
+        let row = |role: &str| Column::all_of(&Row::new().text(ROLE, role));
+        let stepping = Vec::from_iter(file.events().map(|event| file.node_of(event).to_owned()));
+        let first = |node: &NodeInfo| if stepping.contains(&node.address) { LEADER } else { "follower" };
+        let mut pictures = Pictures::default();
+        pictures.start = file.nodes.iter().map(|node| row(first(node))).collect();
+        pictures.steps = stepping.iter().map(|_| row("follower")).collect();
+        file.set_pictures(Some(&pictures));
+        file
+    }
+
+    #[test]
+    fn a_run_that_goes_on_after_its_trace_may_have_had_later_leaders() {
+        let mut file = deposed();
+        let sentence = without_leader(&Model::new(file.clone())).unwrap();
+        assert!(sentence.starts_with("no server is leader from event "), "{sentence}");
+
+        file.search.found_len = 30_000;
+        assert_eq!(without_leader(&Model::new(file)), None);
+    }
+}
