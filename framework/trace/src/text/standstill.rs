@@ -70,6 +70,7 @@ mod tests {
     fn deposed() -> TraceFile {
         let mut file = sample::unevaluated();
         file.search.strategy = "run".to_owned();
+        file.search.found_len = file.event_count();
         file.verdict.kind = "goal-not-found".to_owned();
 
         let row = |role: &str| Column::all_of(&Row::new().text(ROLE, role));
