@@ -1,6 +1,7 @@
-# Runs the graded tests on every push. Private repositories only: your solution is your own.
+# Runs the graded tests when you start it from the Actions tab: each run compiles the checker, which would use up a course's minutes if
+# every push did it. Private repositories only: your solution is your own.
 name: labs
-on: [push]
+on: workflow_dispatch
 permissions:
   contents: read
 jobs:
@@ -9,13 +10,6 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/cache@v4
-        with:
-          path: |
-            ~/.cargo/registry
-            target
-          key: ${{ hashFiles('Cargo.lock', 'rust-toolchain.toml') }}
-      - run: rm -rf target/grades
       # The labs, with tests of your own. The libraries under them were tested before you got them.
       - name: tests
         run: >
