@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clientserver::{AmoCommand, KvCommand};
 use framework::Address;
+use framework::testing::encode;
 use serde::{Deserialize, Serialize};
 use shardmaster::Configuration;
 
@@ -85,6 +86,15 @@ pub enum GroupCommand {
         shard: u16,
     },
 }
+
+// By their bytes, so that your server of lab 3 may compare commands whatever yours contain.
+impl PartialEq for GroupCommand {
+    fn eq(&self, other: &Self) -> bool {
+        encode(self) == encode(other)
+    }
+}
+
+impl Eq for GroupCommand {}
 
 /// The name of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,7 @@
 //! The commands in the log of a group: those of clients, and your own.
 
 use clientserver::AmoCommand;
+use framework::testing::encode;
 use serde::{Deserialize, Serialize};
 use shardmaster::Configuration;
 
@@ -28,3 +29,12 @@ pub enum GroupCommand {
     },
     // Your commands.
 }
+
+// By their bytes, so that your server of lab 3 may compare commands whatever yours contain.
+impl PartialEq for GroupCommand {
+    fn eq(&self, other: &Self) -> bool {
+        encode(self) == encode(other)
+    }
+}
+
+impl Eq for GroupCommand {}
