@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
-use format::{Handout, Selection, VENDORED, without_vendored};
+use format::{Choice, Handout, Selection, VENDORED, without_vendored};
 
 use crate::cargo::Cargo;
 use crate::description;
@@ -140,6 +140,11 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
         left_out.insert(path, "unit tests of the tools stay".to_owned());
     }
     manifest::edit(&mut tree)?;
+    for (path, file) in &mut tree.0 {
+        if let Some(choice) = Choice::of(path, &file.bytes) {
+            file.bytes = choice.handed_out().into_bytes();
+        }
+    }
     pages::unlink(&mut tree, &left_out)?;
     lock::trim(&mut tree)?;
     let version = source.text("handout/VERSION").unwrap_or("0").trim().to_owned();

@@ -1,6 +1,7 @@
 //! The reference inside a handout.
 
 use anyhow::{Result, anyhow, bail};
+use format::Choice;
 
 use crate::description;
 use crate::generate::NewHandout;
@@ -53,6 +54,11 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
             if matches!(markers::apply(path, text), Ok(Applied::Gone { solution: true })) {
                 solved.0.insert(path.clone(), file.clone());
             }
+        }
+    }
+    for (path, file) in &mut solved.0 {
+        if let Some(choice) = Choice::of(path, &file.bytes) {
+            file.bytes = choice.switched_to(choice.graded_on()).into_bytes();
         }
     }
     Ok(solved)

@@ -1,5 +1,7 @@
 //! The choice among interchangeable labs that a later lab is built on: Raft or Paxos for lab 4.
 
+const GRADED_ON: &str = "graded-on = ";
+
 /// A manifest whose library is a file of another lab, and which quotes the same file of further labs as alternatives:
 ///
 /// ```toml
@@ -57,6 +59,29 @@ impl Choice {
     /// Returns the lab that the manifest is built on.
     pub fn current(&self) -> &str {
         &self.options[0].0
+    }
+
+    /// Returns the lab on which a submission is graded if it shows no choice. A handout names it in `graded-on`, because it begins on the stand-in.
+    #[doc(hidden)]
+    pub fn graded_on(&self) -> &str {
+        let named = self.manifest.lines().find_map(|line| line.strip_prefix(GRADED_ON)?.split('"').nth(1));
+        named.and_then(split).map_or(self.current(), |(lab, _)| lab)
+    }
+
+    /// Returns the manifest for a handout. It is built on the stand-in, so that `cargo check` does not compile a student's lab 3 over the
+    /// stores of a lab that they have not begun.
+    #[doc(hidden)]
+    pub fn handed_out(&self) -> String {
+        const TABLE: &str = "[package.metadata.lab]\n";
+        if self.current() == Self::IDEAL
+            || self.labs().all(|lab| lab != Self::IDEAL)
+            || !self.manifest.contains(TABLE)
+        {
+            return self.manifest.clone();
+        }
+
+        let setting = format!("{TABLE}{GRADED_ON}\"{}\"\n", self.options[0].1);
+        self.switched_to(Self::IDEAL).replacen(TABLE, &setting, 1)
     }
 
     /// Returns the lab that a student's version of the manifest is built on, if it is among the alternatives.

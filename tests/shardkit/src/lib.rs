@@ -13,6 +13,16 @@ use shardedstore::{master, server};
 pub use cluster::{Cluster, SOON, get, put};
 pub use stages::{ALONE, asked, begun, ordered, start};
 
+/// Returns the title of a suite. It says if the groups are the stand-in, on which a handout begins.
+#[doc(hidden)]
+pub fn title(step: &'static str) -> &'static str {
+    if shardedstore::IS_IDEAL {
+        format!("{step} (on a stand-in for your lab 3; see `cargo lab choose`)").leak()
+    } else {
+        step
+    }
+}
+
 /// The first server of the shard master: in searches, the only one.
 pub const M1: Address = master(1);
 /// The first server of group 1: in searches, the only one.

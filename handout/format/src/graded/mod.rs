@@ -1,7 +1,7 @@
 //! Builds the graded tree: a clean handout with a student's work in it. `cargo lab submit` compiles this tree and
 //! `cargo handout grade` grades it, so the two cannot disagree.
 
-mod modules;
+pub(crate) mod modules;
 #[cfg(test)]
 mod tests;
 
@@ -133,9 +133,9 @@ impl GradedTree {
                 choice.labs().filter(|lab| self.has_solved(lab, handout, course)).collect();
             let is_refused = stated == Some(Choice::IDEAL) && !choice.ideal_earns_points();
             let chosen = match (stated, solved.as_slice()) {
-                (Some(stated), _) if stated != choice.current() && !is_refused => stated,
+                (Some(stated), _) if stated != choice.graded_on() && !is_refused => stated,
                 (_, [only]) => only,
-                _ => choice.current(),
+                _ => choice.graded_on(),
             };
             if is_refused {
                 self.notes.push(format!(
@@ -155,9 +155,11 @@ impl GradedTree {
             if let Some(stated) = stated {
                 self.taken.insert(path.clone(), choice.switched_to(stated).into_bytes());
             }
-            if chosen != choice.current() {
+            if chosen != choice.graded_on() {
                 let why = if stated == Some(chosen) { "" } else { ", the only alternative that is written" };
                 self.notes.extend((!is_refused).then(|| format!("{lab} is built on {chosen}{why}")));
+            }
+            if chosen != choice.current() {
                 self.written.insert(path.clone(), manifest);
             }
         }

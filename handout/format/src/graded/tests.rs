@@ -121,6 +121,32 @@ fn the_course_decides_whether_the_stand_in_is_graded() {
 }
 
 #[test]
+fn a_handout_begins_on_the_stand_in_and_is_graded_on_a_lab() {
+    let paths = ["../../raft", "../../paxos", "../ideal"].map(|lab| format!("{lab}/src/replicated.rs"));
+    let offer = format!("[package.metadata.lab]\nalternatives = {paths:?}\n{MANIFEST}");
+    for default in ["raft", "paxos"] {
+        let source = Choice::of(REPLICA, offer.as_bytes()).unwrap().switched_to(default);
+        let given = Choice::of(REPLICA, source.as_bytes()).unwrap().handed_out();
+        let choice = Choice::of(REPLICA, given.as_bytes()).unwrap();
+        assert_eq!((choice.current(), choice.graded_on()), (Choice::IDEAL, default));
+
+        let course = Files::from([(REPLICA.to_owned(), given.into_bytes())]);
+        let handout =
+            Handout { labs: ["raft", "paxos", "store"].map(str::to_owned).into(), ..Handout::default() };
+        for (stated, expected) in
+            [(None, default), (Some("ideal"), default), (Some("raft"), "raft"), (Some("paxos"), "paxos")]
+        {
+            let copy = Files::from_iter(
+                stated.map(|lab| (REPLICA.to_owned(), choice.switched_to(lab).into_bytes())),
+            );
+            let mut tree = GradedTree { labs: ["store".to_owned()].into(), ..GradedTree::default() };
+            tree.choose(&handout, &course, &copy);
+            assert_eq!(text(&tree, REPLICA), Some(&*choice.switched_to(expected)), "{stated:?}");
+        }
+    }
+}
+
+#[test]
 fn line_ends_are_no_work() {
     let tree = graded(&[(SERVER, "\u{feff}todo!()\r\n"), (LIB, &ROOT.replace('\n', "\r\n"))]);
     assert_eq!((tree.labs.len(), tree.ignored.len(), tree.missing.len()), (0, 0, 3));
