@@ -113,7 +113,7 @@ fn shadows(name: &str, original: &[u8]) -> bool {
 }
 
 /// Returns the declarations of their own modules that a student added to a file of the course, and the imports from these.
-pub(super) fn added(path: &str, course: &Files, changed: &[u8], own: &Files) -> Vec<String> {
+pub(crate) fn added(path: &str, course: &Files, changed: &[u8], own: &Files) -> Vec<String> {
     let (folder, name) = module(path);
     let folder = if is_root(path, course) { folder.to_owned() } else { format!("{folder}/{name}") };
     let modules: BTreeSet<&str> =
@@ -190,7 +190,7 @@ pub(super) fn inferred(path: &str, course: &Files, undeclared: &[String]) -> Vec
 }
 
 /// Adds lines before the first module, so that all modules see the student's macros.
-pub(super) fn with_lines(original: &[u8], lines: &[String]) -> Vec<u8> {
+pub(crate) fn with_lines(original: &[u8], lines: &[String]) -> Vec<u8> {
     let original = portable::decode(original);
     let first = ["\n\nmod ", "\n\npub mod "].into_iter().filter_map(|start| original.find(start)).min();
     let (before, after) = original.split_at(first.map_or(original.len(), |at| at + 1));

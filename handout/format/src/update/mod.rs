@@ -11,6 +11,7 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use crate::choice::Choice;
+use crate::graded::{self, lab_of, modules};
 use crate::handout::{Handout, HandoutError, original};
 use crate::vendor;
 
@@ -114,7 +115,8 @@ impl Update {
         let (old, handout) = (Handout::read(&self.copy)?, Handout::read(new)?);
         let mut files = read_files(new, &handout)?;
         self.keep_choices(&handout, &mut files);
-        let plan = Plan::new(&self.copy, &old, &handout, &files);
+        let kept = self.keep_modules(&old, &handout, &mut files);
+        let plan = Plan::new(&self.copy, &old, &handout, &files, kept);
         if !dry_run {
             plan.carry_out(&self.copy, &files, &self.dependencies(new, &files)?)?;
         }
@@ -133,6 +135,32 @@ impl Update {
                 file.bytes = choice.switched_to(lab).into_bytes();
             }
         }
+    }
+
+    /// Adds to the new files of the course the lines that declare the student's modules, as graders do. Returns these lines by file.
+    fn keep_modules(&self, old: &Handout, new: &Handout, files: &mut Files) -> BTreeMap<String, String> {
+        let course: graded::Files =
+            files.iter().map(|(path, file)| (path.clone(), file.bytes.clone())).collect();
+        let mut own = graded::Files::new();
+        for lab in &new.labs {
+            list(&self.copy, &format!("labs/{lab}/src"), &mut own);
+        }
+        own.retain(|path, _| old.may_be_students(path) && new.may_be_students(path));
+
+        let mut kept = BTreeMap::new();
+        for (path, file) in files {
+            if lab_of(path).is_none() || !path.ends_with(".rs") || !new.course_files.contains_key(path) {
+                continue;
+            }
+            let Ok(here) = fs::read(self.copy.join(path)) else { continue };
+
+            let lines = modules::added(path, &course, &here, &own);
+            if !lines.is_empty() {
+                file.bytes = modules::with_lines(&file.bytes, &lines);
+                kept.insert(path.clone(), lines.join(" "));
+            }
+        }
+        kept
     }
 
     fn dependencies(&self, new: &Path, files: &Files) -> Result<Dependencies, UpdateError> {
@@ -180,6 +208,18 @@ fn read_files(root: &Path, handout: &Handout) -> Result<Files, UpdateError> {
         files.insert(path.to_owned(), NewFile { bytes, executable: is_executable(&data) });
     }
     Ok(files)
+}
+
+/// Adds the paths of the files below a folder of a copy, without their contents.
+fn list(copy: &Path, folder: &str, files: &mut graded::Files) {
+    for entry in fs::read_dir(copy.join(folder)).into_iter().flatten().flatten() {
+        let path = format!("{folder}/{}", entry.file_name().display());
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            list(copy, &path, files);
+        } else {
+            files.insert(path, Vec::new());
+        }
+    }
 }
 
 /// Writes a file below a folder.

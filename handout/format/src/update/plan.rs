@@ -1,5 +1,6 @@
 //! Plans an update: a step for each file of a copy.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -32,6 +33,8 @@ enum Step {
 #[derive(Debug)]
 pub(super) struct Plan {
     steps: Vec<Step>,
+    /// The student's declarations of modules that stay in files of the course.
+    kept: BTreeMap<String, String>,
     /// Files that decide on points and differ between the versions; `None` if grading stays the same.
     grading: Option<Vec<String>>,
     /// Labs that the new version lacks.
@@ -41,7 +44,13 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn new(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Self {
+    pub(super) fn new(
+        copy: &Path,
+        old: &Handout,
+        new: &Handout,
+        files: &Files,
+        kept: BTreeMap<String, String>,
+    ) -> Self {
         let both = old.course_files.keys().chain(new.course_files.keys());
         let differs = |path: &&String| old.course_files.get(*path) != new.course_files.get(*path);
         let grading = (old.edition.grading_hash != new.edition.grading_hash).then(|| {
@@ -57,6 +66,7 @@ impl Plan {
             .map(|file| news(old_changes.as_deref(), &String::from_utf8_lossy(&file.bytes)));
         Self {
             steps: steps(copy, old, new, files),
+            kept,
             grading,
             without: old.labs.iter().filter(|lab| !new.labs.contains(lab)).cloned().collect(),
             news: news.unwrap_or_default(),
@@ -97,6 +107,11 @@ impl Plan {
                 }
             }
         }
+        for step in &self.steps {
+            if let Step::Remove(path) | Step::Replace(path) = step {
+                remove_empty_folders(copy, path);
+            }
+        }
         if let (Some(settings), Some(file)) = (settings, files.get(SETTINGS)) {
             let bytes = [&file.bytes, VENDORED.as_bytes(), settings.as_bytes()].concat();
             write(copy, SETTINGS, &NewFile { bytes, executable: false })?;
@@ -116,6 +131,10 @@ impl Plan {
         lines.extend(self.steps.iter().filter_map(|step| match step {
             Step::Write(_) | Step::Remove(_) => None,
             Step::Renew(path) => Some(format!("still as it was handed out, so {would}renewed: {path}")),
+            Step::Replace(path) if self.kept.contains_key(path) => Some(format!(
+                "{would}replaced, except for `{}`: {path} (your versions {will} {ASIDE}/yours)",
+                self.kept[path]
+            )),
             Step::Replace(path) => {
                 Some(format!("replaced although you changed it: {path} (your versions {will} {ASIDE}/yours)"))
             }
@@ -180,6 +199,15 @@ fn is_untouched(path: &str, bytes: &[u8], before: &str) -> bool {
     let only_chosen =
         |choice: Choice| choice.labs().any(|lab| hash(choice.switched_to(lab).as_bytes()) == before);
     original(path, bytes, before).is_some() || Choice::of(path, bytes).is_some_and(only_chosen)
+}
+
+/// Removes the folders around a file that is gone, as far as they are empty.
+fn remove_empty_folders(copy: &Path, path: &str) {
+    for folder in Path::new(path).ancestors().skip(1) {
+        if folder.as_os_str().is_empty() || fs::remove_dir(copy.join(folder)).is_err() {
+            return;
+        }
+    }
 }
 
 /// Copies a file without overwriting the one that an earlier update has kept there.

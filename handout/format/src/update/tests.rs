@@ -44,7 +44,9 @@ fn put(root: &Path, path: &str, text: &str) {
 /// Writes a version of the handout.
 fn handout(root: &Path, version: &str, texts: &Texts) {
     let hashes = |students: bool| -> BTreeMap<String, String> {
-        let of = texts.iter().filter(|(path, _)| path.contains("/src/") == students);
+        let of = texts
+            .iter()
+            .filter(|(path, _)| (path.contains("/src/") && !path.ends_with("/lib.rs")) == students);
         of.map(|(path, text)| ((*path).to_owned(), hash(text.as_bytes()))).collect()
     };
     let all =
@@ -212,4 +214,36 @@ fn a_choice_and_own_tests_stay_and_line_ends_are_no_change() {
     assert!(report.contains("5 files written") && !report.contains("you"), "{report}");
     let read = |path: &str| fs::read_to_string(copy.join(path)).unwrap();
     assert_eq!([read(replica), read(own)], [&*manifest(2, "a"), "mine"]);
+}
+
+#[test]
+fn declarations_of_modules_stay_and_empty_folders_go() {
+    const LIB: &str = "labs/a/src/lib.rs";
+    let dir = tempfile::tempdir().unwrap();
+    let [copy, new] = ["copy", "new"].map(|name| dir.path().join(name));
+    let mut old_texts = texts(1);
+    old_texts.insert(LIB, "//! Old.\n\nmod client;\nmod server;\n".to_owned());
+    for path in ["tools/old/deep/a.rs", "tools/used/b.rs"] {
+        old_texts.insert(path, String::new());
+    }
+    let mut new_texts = texts(1);
+    new_texts.insert(LIB, "//! New.\n\nmod client;\nmod server;\n".to_owned());
+    handout(&copy, "1", &old_texts);
+    handout(&new, "2", &new_texts);
+    put(&copy, LIB, "//! Old.\r\n\r\nmod client;\r\nmod gone;\r\nmod server;\r\npub mod util;\r\n");
+    put(&copy, "labs/a/src/util/mod.rs", "mine\n");
+    put(&copy, "tools/used/notes.txt", "mine\n");
+
+    insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
+    0 files written, 2 removed
+    replaced, except for `pub mod util;`: labs/a/src/lib.rs (your versions are in target/handout-update/yours)
+    grading does not change
+    ");
+    let updated = "//! New.\npub mod util;\nmod client;\nmod server;\n";
+    assert_eq!(fs::read_to_string(copy.join(LIB)).unwrap(), updated);
+    assert!(!copy.join("tools/old").exists());
+    assert!(copy.join("tools/used/notes.txt").exists());
+
+    assert_eq!(said(&copy, &new).unwrap(), "0 files written, 0 removed\ngrading does not change");
+    assert_eq!(fs::read_to_string(copy.join(LIB)).unwrap(), updated);
 }
