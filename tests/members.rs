@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use paxos::{Handout, Reconfigurable};
+use paxos::{ErasedDesign, Handout, Reconfigurable};
 use paxoskit::guided;
 use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
@@ -20,7 +20,7 @@ mod runs;
 mod searches;
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite, for any design.

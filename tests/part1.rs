@@ -14,13 +14,13 @@ use clientserver::{
 };
 use framework::testing::predicate::{clients_done, none_decided, results_ok};
 use framework::testing::{CommandParser, Outcome, Predicate, Workload};
-use raft::{CLIENT_RETRY, Design, Handout};
+use raft::{CLIENT_RETRY, Design, ErasedDesign, Handout};
 use raftkit::{C1, LONG, S1, Setup};
 use runner::{Check, Network, Run};
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, check};
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite for any design.

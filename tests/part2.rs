@@ -11,7 +11,7 @@ use std::time::Duration;
 use framework::testing::{Outcome, Predicate, View};
 use framework::{Address, Node};
 use raft::predicates::{leads, leads_after, some_leader, some_leader_after, term_above, voted};
-use raft::{Design, Handout, Inspect, Role, server_addresses};
+use raft::{Design, ErasedDesign, Handout, Inspect, Role, server_addresses};
 use raftkit::scene::terms;
 use raftkit::{
     Elected, GUIDED_CLAIM, S1, S2, S3, S4, S5, Setup, WITHOUT_SCENARIO, alone, elect, electing, guided,
@@ -22,7 +22,7 @@ use search::State;
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, check};
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite for any design.

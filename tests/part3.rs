@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, Handout};
+use raft::{Design, ErasedDesign, Handout};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -20,7 +20,7 @@ mod runs;
 mod searches;
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite, for any design.

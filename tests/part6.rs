@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, Handout, Options};
+use raft::{Design, ErasedDesign, Handout, Options};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -15,7 +15,7 @@ mod runs;
 mod searches;
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The options of all servers of this part.

@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Handout, Options, Reconfigurable};
+use raft::{ErasedDesign, Handout, Options, Reconfigurable};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -17,7 +17,7 @@ mod transfer;
 mod votes;
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The options of all servers of this part.

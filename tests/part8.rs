@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Handout, Reconfigurable};
+use raft::{ErasedDesign, Handout, Reconfigurable};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -36,7 +36,7 @@ const CHECK_QUORUM: &str = "check-quorum (part 7)";
 const TRANSFER: &str = "leadership transfer (part 7)";
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite, for any design.

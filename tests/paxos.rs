@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use paxos::{Design, Handout};
+use paxos::{Design, ErasedDesign, Handout};
 use paxoskit::guided;
 use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
@@ -21,7 +21,7 @@ mod runs;
 mod searches;
 
 fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+    testkit::main(part::<ErasedDesign<Handout>>())
 }
 
 /// The suite, for any design.

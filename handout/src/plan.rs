@@ -138,11 +138,14 @@ impl Plan {
             ["labs", lab, "docs", page] if self.part_of_page(lab, page).is_some_and(without) => {
                 Fate::LeftOut("the part was not selected")
             }
-            ["labs", _, "src" | "driver" | "docs" | "examples", ..] | ["labs", _, "Cargo.toml"] => copied,
+            ["labs", _, "src" | "course" | "driver" | "docs" | "examples", ..]
+            | ["labs", _, "Cargo.toml"] => copied,
             ["labs", _, rest @ ..] if has_tests(rest) => Fate::LeftOut("tests of the reference stay"),
             ["labs", lab, package, ..] if is_package(&format!("labs/{lab}/{package}")) => copied,
             ["labs", _, page] if page.ends_with(".md") => copied,
-            ["labs", ..] => Fate::LeftOut("a lab hands out its manifest, pages, src, driver and docs"),
+            ["labs", ..] => {
+                Fate::LeftOut("a lab hands out its manifest, pages, src, course, driver and docs")
+            }
             ["tests", "README.md" | "points.toml"] => copied,
             ["tests", "support", "tests" | "benches" | "fixture", ..] => {
                 Fate::LeftOut("tests of the harness stay")
@@ -251,7 +254,7 @@ mod tests {
         labs/pingpong/src/server.stub.rs        out: a skeleton file, handed out under the name of its solution
         labs/pingpong/README.md                 → labs/pingpong/README.md
         labs/pingpong/tests/nodes.rs            out: tests of the reference stay
-        labs/pingpong/bugs/a.patch              out: a lab hands out its manifest, pages, src, driver and docs
+        labs/pingpong/bugs/a.patch              out: a lab hands out its manifest, pages, src, course, driver and docs
         labs/pingpong/driver/Cargo.toml         → labs/pingpong/driver/Cargo.toml
         labs/clientserver/src/lib.rs            → labs/clientserver/src/lib.rs
         labs/raft/docs/design.md                → labs/raft/docs/design.md

@@ -57,7 +57,8 @@ fn in_the_students_tools_only_portable_knows_the_operating_system() {
     ];
     for (path, text) in all(".rs") {
         let path = path.strip_prefix(root()).unwrap();
-        let is_product = path.iter().any(|part| part == "src") && !path.ends_with("tests.rs");
+        let is_product =
+            path.iter().any(|part| part == "src" || part == "course") && !path.ends_with("tests.rs");
         let is_exempt =
             path.starts_with("framework/portable") || only_for_unix.iter().any(|it| path.starts_with(it));
         if !is_product || is_exempt {
@@ -109,7 +110,7 @@ fn property_names(source: &str) -> Vec<String> {
 fn the_index_of_raft_lists_every_property() {
     let lab = root().join("labs/raft");
     let index = fs::read_to_string(lab.join("docs/properties.md")).unwrap();
-    let sources = all(".rs").into_iter().filter(|(path, _)| path.starts_with(lab.join("src/predicates")));
+    let sources = all(".rs").into_iter().filter(|(path, _)| path.starts_with(lab.join("course/predicates")));
     let names = BTreeSet::from_iter(sources.flat_map(|(_, text)| property_names(&text)));
     assert!(names.len() > 80, "only {} properties were recognized", names.len());
 
@@ -190,7 +191,7 @@ fn packages_with_sources_outside_their_folder_depend_on_relocation() {
             let around = packages.iter().filter(|package| path.starts_with(folder(package)));
             // A file in no package's folder belongs to one of the targets above.
             if let Some(package) = around.max_by_key(|package| folder(package)) {
-                let is_in_src = path.starts_with(folder(package).join("src"));
+                let is_in_src = ["src", "course"].iter().any(|it| path.starts_with(folder(package).join(it)));
                 // Doctests are compiled anew in every run.
                 check(package, source, !is_in_src || text.contains("cfg(doctest)"));
             }

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use framework::testing::{
-    AnyEffect, AnyNode, AnyResult, AnyWorker, ClientWorker, DecodeError, Effect, Effects, EncodeError,
-    NextCommand, Payload, Value, Workload, WrongResult, decode, encode_into,
+    AnyEffect, AnyNode, AnyResult, AnyWorker, ClientWorker, DecodeError, Effects, EncodeError, NextCommand,
+    Payload, Value, Workload, WrongResult, decode, encode_into, send_command,
 };
-use framework::{Address, Client, Context, Durable, TimerLength};
+use framework::{Address, Client, Durable, TimerLength};
 
 /// A client that a test controls; [`Run::add_interactive`](crate::Run::add_interactive) makes it.
 pub struct Interactive<C: Client> {
@@ -96,20 +96,7 @@ impl<C: Client> InteractiveWorker<C> {
     fn send_next(&mut self, address: Address) -> Effects {
         let Some(command) = self.commands.get(self.sent) else { return Ok(vec![pause()?]) };
         self.sent += 1;
-        let mut ctx = Context::new(address);
-        self.client.send_command(command, &mut ctx);
-        ctx.into_effects()
-            .into_iter()
-            .map(|effect| {
-                Ok(match effect {
-                    Effect::Send { to, message } => AnyEffect::Send { to, message: Payload::new(message)? },
-                    Effect::SetTimer { timer, length } => {
-                        AnyEffect::SetTimer { timer: Payload::new(timer)?, length }
-                    }
-                    Effect::Persist(durable) => AnyEffect::Persist(durable),
-                })
-            })
-            .collect()
+        send_command(&mut self.client, address, command)
     }
 }
 

@@ -17,6 +17,7 @@ pub(crate) mod any_node;
 mod clocks;
 mod delivery;
 mod enabled;
+pub(crate) mod erased;
 pub(crate) mod event;
 mod fault;
 pub mod guard;

@@ -69,6 +69,9 @@ impl AnyNode for WithActions {
     fn as_any(&self) -> &dyn Any {
         self.node.as_any()
     }
+    fn as_added(&self) -> &dyn Any {
+        self.node.as_added()
+    }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         self.node.as_worker()
     }

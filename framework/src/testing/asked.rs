@@ -40,7 +40,7 @@ impl Question {
     /// Whether a node has the type in that role.
     pub(crate) fn fits(self, node: &dyn AnyNode) -> bool {
         match self {
-            Self::Node(Type { id, .. }) => node.as_any().type_id() == id,
+            Self::Node(Type { id, .. }) => node.as_added().type_id() == id || node.as_any().type_id() == id,
             Self::Message(Type { id, .. }) => node.speaks()[0].0 == id,
             Self::Timer(Type { id, .. }) => node.speaks()[1].0 == id || id == TypeId::of::<NextCommand>(),
             Self::Response(Type { id, .. }) => {

@@ -123,7 +123,7 @@ impl Guidance {
     #[must_use]
     pub fn abstracting<N: Data>(mut self, describe: impl Fn(&N, &mut Shape) + Send + Sync + 'static) -> Self {
         self.abstractions.push(Arc::new(move |node| {
-            let node = node.as_any().downcast_ref()?;
+            let node = node.of_type()?;
             let mut shape = Shape { counters: Vec::with_capacity(USUAL_COUNTERS), ..Shape::default() };
             describe(node, &mut shape);
             Some(shape)

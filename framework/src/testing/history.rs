@@ -111,13 +111,13 @@ impl<'a> Observed<'a> {
         self.asked.note(Question::Node(Type::of::<N>()));
         let is_starting = self.input() == Some(Input::Restart)
             || matches!(self.before.suspended(), Some(Stimulus::Init | Stimulus::Restart));
-        self.before.node.as_any().downcast_ref().filter(|_| self.before.up && !is_starting)
+        self.before.node.of_type().filter(|_| self.before.up && !is_starting)
     }
 
     /// The node afterwards, if it is an `N` and is up.
     pub fn after<N: Any>(&self) -> Option<&'a N> {
         self.asked.note(Question::Node(Type::of::<N>()));
-        self.after.node.as_any().downcast_ref().filter(|_| self.after.up)
+        self.after.node.of_type().filter(|_| self.after.up)
     }
 
     /// The sender and the message, if a message arrived.

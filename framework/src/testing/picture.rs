@@ -36,7 +36,7 @@ pub struct Picture {
 impl Picture {
     /// Shows the nodes of one type.
     pub fn of<N: Data>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
-        Self { draw: Arc::new(move |node| node.as_any().downcast_ref().map(&row)), legend: "", layers: None }
+        Self { draw: Arc::new(move |node| node.of_type().map(&row)), legend: "", layers: None }
     }
 
     /// Also shows the nodes of another type. Columns with the same name are shared.

@@ -67,7 +67,7 @@ pub trait Source {
     #[doc(hidden)]
     fn fields_of_node(&self, i: usize) -> (&dyn Any, bool) {
         let is_up = self.is_up(i);
-        (self.node(i).as_any(), is_up)
+        (self.node(i).as_added(), is_up)
     }
 }
 
@@ -323,7 +323,7 @@ impl<'a> View<'a> {
     fn typed<N: Data>(&self, i: usize) -> Option<&'a N> {
         let (fields, is_up) = self.source.fields_of_node(i);
         // A node's type never changes, so a node of another type is not "read".
-        let Some(node) = fields.downcast_ref() else {
+        let Some(node) = fields.downcast_ref().or_else(|| self.source.node(i).as_any().downcast_ref()) else {
             self.ask(Question::Node(Type::of::<N>()));
             return None;
         };

@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::graded::other_layout;
 use crate::hash::hash;
 use crate::vendor::without_vendored;
 
@@ -175,6 +176,13 @@ impl Handout {
             // Such files belong to an editor or to the system.
             && !pieces.iter().any(|piece| piece.starts_with('.'));
         self.student_files.contains_key(path) || source && !self.course_files.contains_key(path)
+    }
+
+    /// Returns whether an older handout had a file of the course in a lab's `src` that this one has in the lab's `course`.
+    #[doc(hidden)]
+    pub fn has_moved(&self, path: &str) -> bool {
+        let moved = path.replacen("/src/", "/course/", 1);
+        moved != path && [other_layout(&moved), moved].iter().any(|it| self.course_files.contains_key(it))
     }
 
     /// Returns whether a student's file is still as it was handed out.

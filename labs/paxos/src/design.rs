@@ -1,9 +1,10 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
+pub(crate) mod erased;
 mod picture;
 
 use clientserver::{KvCommand, KvResponse, KvWorkload};
-use framework::testing::{System, SystemError};
+use framework::testing::{AnyNode, System, SystemError};
 use framework::{Address, Client, Node};
 
 use crate::client::PaxosClient;
@@ -30,6 +31,12 @@ pub trait Design: Send + Sync + 'static {
 
     /// Creates a client of these servers.
     fn client(&self, servers: &[Address]) -> Self::Client;
+
+    /// Returns a server in the form for a system.
+    #[doc(hidden)]
+    fn hosted_server(server: Self::Server) -> Box<dyn AnyNode> {
+        Box::new(server)
+    }
 }
 
 /// A solution of part 3: its groups can change.
@@ -108,7 +115,7 @@ fn system_of<D: Design>(
     let mut system = System::new();
     system.set_picture(picture::picture::<D::Server>());
     for own in &servers {
-        system.add(*own, server(*own))?;
+        system.add_any(*own, D::hosted_server(server(*own)))?;
     }
     for (address, workload) in clients {
         system.add_client(address, design.client(&servers), workload)?;

@@ -4,16 +4,20 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
-    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
-    System,
+    AnyNode, Bound, Erased, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario,
+    Summary, System, client_instances, server_instances,
 };
 
+use crate::client::PaxosClient;
+use crate::design::erased::ErasedDesign;
 use crate::design::{Handout, changing_system, system};
 use crate::inspect::Inspect;
 use crate::message::Message;
 use crate::predicates::{Group, promises_commute};
 use crate::server::PaxosServer;
 use crate::synod;
+
+type Server = Erased<ErasedDesign<Handout>>;
 
 /// Lab 3 with Paxos as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
 /// commands of `--workload`. The goal is that all clients finish. With `--proposers`, it is the system of part 1; with `--alpha`, the members
@@ -23,6 +27,16 @@ use crate::synod;
 /// so they are checked only with `--steps true`.
 #[derive(Clone, Copy, Debug)]
 pub struct Paxos;
+
+impl Paxos {
+    /// Mentions the instances that depend on the solution's types, so that they are compiled with it. Nothing calls this.
+    #[doc(hidden)]
+    #[inline(never)]
+    pub fn instances() {
+        server_instances::<ErasedDesign<Handout>>();
+        client_instances::<PaxosClient>();
+    }
+}
 
 impl Lab for Paxos {
     fn name(&self) -> &'static str {
@@ -95,9 +109,12 @@ impl Lab for Paxos {
         Some(responses_linearizable(said))
     }
 
+    // Inline methods are compiled with the program that calls them. In this crate, the properties would share units of compilation with
+    // the solution, and be compiled again with it.
+    #[inline]
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         match options.own::<u16>("proposers") {
-            Ok(0) => Group::<PaxosServer>::of(system).guidance(),
+            Ok(0) => Group::<Server>::of(system).guidance(),
             _ => synod::guidance::<synod::Handout>(system),
         }
     }
@@ -111,13 +128,15 @@ impl Lab for Paxos {
         crate::drawn::options(given, number, below)
     }
 
+    #[inline]
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
         match options.own::<u16>("proposers") {
             Ok(1..) => synod::rules::<synod::Handout>(),
-            _ => Group::<PaxosServer>::of(system).rules(),
+            _ => Group::<Server>::of(system).rules(),
         }
     }
 
+    #[inline]
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
         let servers = options.servers.unwrap_or(3);
         if servers == 0 {
@@ -138,11 +157,11 @@ impl Lab for Paxos {
         }
         let LabClients { workloads, invariants, monitors } = LabClients::of(options)?;
         let system = match alpha {
-            0 => system(&Handout, servers, workloads),
-            _ => changing_system(&Handout, servers, count, alpha, workloads),
+            0 => system(&ErasedDesign(Handout), servers, workloads),
+            _ => changing_system(&ErasedDesign(Handout), servers, count, alpha, workloads),
         };
         let (system, _) = system.map_err(|error| error.to_string())?;
-        let group: Group<PaxosServer> = Group::of(&system);
+        let group: Group<Server> = Group::of(&system);
         let (mut of_group, steps) = match alpha {
             0 => (group.invariants(), group.step_invariants()),
             _ => {
@@ -151,7 +170,7 @@ impl Lab for Paxos {
             }
         };
         let is_thorough = options.own::<bool>("steps")?;
-        of_group.extend(is_thorough.then(promises_commute::<PaxosServer>));
+        of_group.extend(is_thorough.then(promises_commute::<Server>));
         let step_invariants = if is_thorough { steps } else { Vec::new() };
         Ok(Scenario {
             system,

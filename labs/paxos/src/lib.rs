@@ -15,6 +15,8 @@ pub mod synod;
 mod timer;
 
 pub use client::PaxosClient;
+#[doc(hidden)]
+pub use design::erased::ErasedDesign;
 pub use design::{Design, Handout, Reconfigurable, changing_system, system};
 pub use inspect::{Inspect, SlotStatus};
 pub use lab::{Paxos, summary};

@@ -6,24 +6,34 @@
 mod admin;
 mod client;
 mod configuration;
-mod design;
-pub mod drawn;
 mod inspect;
-mod lab;
 mod lease_server;
-mod leased;
 mod message;
 mod options;
-pub mod predicates;
-mod preset;
 mod server;
 mod timer;
+
+// The course's code, which drives and judges the nodes.
+#[path = "../course/design/mod.rs"]
+mod design;
+#[path = "../course/drawn.rs"]
+pub mod drawn;
+#[path = "../course/lab/mod.rs"]
+mod lab;
+#[path = "../course/leased.rs"]
+mod leased;
+#[path = "../course/predicates/mod.rs"]
+pub mod predicates;
+#[path = "../course/preset.rs"]
+mod preset;
 
 pub use admin::{
     AdminClient, AdminCommand, AdminParser, AdminReply, AdminRequest, AdminResponse, AdminWorkload,
 };
 pub use client::RaftClient;
 pub use configuration::Configuration;
+#[doc(hidden)]
+pub use design::erased::ErasedDesign;
 pub use design::{Design, Handout, Reconfigurable, add_servers, server_addresses, system};
 pub use drawn::drawn_changes;
 pub use inspect::{EntryKind, EntryView, Inspect, Role, SnapshotView};

@@ -21,6 +21,7 @@
 mod admin;
 mod client;
 mod configuration;
+#[path = "../course/design/mod.rs"]
 mod design;
 mod inspect;
 mod message;
@@ -33,6 +34,8 @@ pub use admin::{
 };
 pub use client::RaftClient;
 pub use configuration::Configuration;
+#[doc(hidden)]
+pub use design::erased::ErasedDesign;
 pub use design::{Design, Handout, Reconfigurable, add_servers, server_addresses, system};
 pub use inspect::{EntryKind, EntryView, Inspect, Role, SnapshotView};
 pub use message::*;

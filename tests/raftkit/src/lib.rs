@@ -26,6 +26,8 @@
 //! [`only`] and [`alone`] for the network of a stage, [`Script`] for stages that follow each other, [`elect`] for runs.
 
 pub mod guided;
+#[doc(hidden)]
+pub mod instances;
 mod members;
 mod run;
 #[doc(hidden)]

@@ -99,6 +99,7 @@ impl<D: Design + Default> Setup<D> {
     /// # Errors
     ///
     /// When a node cannot be started.
+    #[inline(never)]
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
         let group = &self.group;
         let start = search.rules(group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)?;
@@ -116,6 +117,7 @@ impl<D: Design + Default> Setup<D> {
     /// # Errors
     ///
     /// As [`start`](Self::start).
+    #[inline(never)]
     pub fn run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
         let settings = self.giving_up(settings);
         let run = test.rules(self.group.rules()).start(&self.system, settings)?;

@@ -4,7 +4,8 @@ mod consistency;
 mod part;
 mod rule;
 mod standard;
-mod trial;
+#[doc(hidden)]
+pub mod trial;
 mod unmet;
 
 use std::any::Any;
@@ -28,6 +29,7 @@ pub use standard::{
     clients_done, contains_envelope_matching, contains_message_matching, none_decided, result_predicate,
     results_have_kind, results_ok, results_predicate,
 };
+#[doc(inline)]
 pub use trial::with_first_options;
 #[doc(hidden)]
 pub use unmet::Unmet;

@@ -12,7 +12,9 @@ use crate::calls;
 use crate::client::Client;
 use crate::context::{Context, Durable, with_picks};
 use crate::encoding::{self, DecodeError, EncodeError};
-use crate::model::any_node::{AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, speaks};
+use crate::model::any_node::{
+    AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, send_command, speaks,
+};
 use crate::node::{Data, Node};
 use crate::payload::Payload;
 use crate::testing::workload::Workload;
@@ -118,9 +120,7 @@ impl<C: Client> ClientWorker<C> {
 
     fn invoke(&mut self, address: Address, command: C::Command) -> Effects {
         self.sent += 1;
-        let mut ctx = Context::new(address);
-        self.client.send_command(command, &mut ctx);
-        erase(address, ctx.into_effects())
+        send_command(&mut self.client, address, command)
     }
 
     /// Invokes a command, and rolls it back if the time of its invocation can matter. A choice is not tried, since the options that

@@ -205,6 +205,7 @@ impl<'a> Reader<'a> {
             };
             match self.in_a_lab(plain) {
                 Some((_, _, inside)) if handout.course_files.contains_key(&inside) => {}
+                Some((_, _, inside)) if handout.has_moved(&inside) => {}
                 Some((lab, around, inside)) => {
                     let bytes = self.read(path, &inside)?;
                     versions

@@ -21,9 +21,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use framework::testing::predicate::with_first_options;
+use framework::testing::predicate::trial::restart;
 use framework::testing::{Predicate, StepPredicate, System, View};
-use framework::{Address, Context, Durable, Node};
+use framework::{Address, Durable, Node};
 
 use crate::inspect::{Inspect, SlotStatus};
 
@@ -47,7 +47,7 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the servers of a system: all its nodes of type `N`.
     pub fn of(system: &System) -> Self {
         let servers = system.nodes().filter_map(|(address, node)| {
-            let node: &N = node.as_any().downcast_ref()?;
+            let node: &N = node.of_type()?;
             Some((address, node.clone()))
         });
         Self { servers: servers.collect() }
@@ -56,11 +56,7 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the server at `address` as it would be after a restart with this durable state.
     fn restarted(&self, address: Address, durable: Option<&Durable>) -> Option<N> {
         let (_, made) = self.servers.iter().find(|(member, _)| *member == address)?;
-        with_first_options(|| {
-            let mut node = made.clone();
-            node.recover(durable.cloned(), &mut Context::new(address));
-            Some(node)
-        })
+        Some(restart(made, address, durable))
     }
 
     /// Returns all servers as they are; those that are down, as they will be after their restart.
@@ -73,6 +69,7 @@ impl<N: Node + Inspect> Group<N> {
     }
 
     /// Returns all properties of states; those that show a mistake earliest come first.
+    #[inline(never)]
     pub fn invariants(&self) -> Vec<Predicate> {
         vec![
             markers_in_order::<N>(),
@@ -98,6 +95,7 @@ impl<N: Node + Inspect> Group<N> {
     }
 
     /// Returns all properties of steps. A search that checks them is slower: it has to take every step.
+    #[inline(never)]
     pub fn step_invariants(&self) -> Vec<StepPredicate> {
         vec![chosen_commands_never_change::<N>(), slots_are_never_emptied::<N>()]
     }

@@ -16,6 +16,7 @@ impl<N: Node + Inspect> Group<N> {
     /// Former members count too, since designs differ in when they can do without them.
     ///
     /// Followers need not catch up, since they may learn what is chosen together with the next command.
+    #[inline(never)]
     pub fn guidance(&self) -> Guidance {
         let first = self.servers.iter().find_map(|(_, node)| node.members(1).cloned());
         let first = first.unwrap_or_else(|| self.servers.iter().map(|(address, _)| *address).collect());

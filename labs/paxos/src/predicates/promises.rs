@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Outcome, PendingTimer, Predicate, View, encode};
-use framework::{Address, Context, Node};
+use framework::testing::predicate::trial::{Handled, deliver, fire};
+use framework::testing::{Envelope, Outcome, Payload, PendingTimer, Predicate, View};
+use framework::{Address, Node};
 
 use crate::inspect::{Inspect, SlotStatus};
 use crate::predicates::describe;
@@ -91,51 +91,49 @@ fn order_matters<N: Node + Inspect>(
     None
 }
 
-/// A message with its sender and its receiver.
-type Sent<N> = (Address, Address, <N as Node>::Message);
-
 /// A copy of a server that runs by itself in virtual time. Its messages to itself arrive at once.
 #[derive(Clone)]
-struct Alone<N: Node> {
+struct Alone<N> {
     own: Address,
     node: N,
     now: Duration,
     /// The pending timers, with the times at which they fire.
-    timers: Vec<(Duration, N::Timer)>,
+    timers: Vec<(Duration, Payload)>,
 }
 
 impl<N: Node + Inspect> Alone<N> {
     /// Returns `None` while a handler waits for a choice.
     fn new(own: Address, node: &N, timers: &[PendingTimer]) -> Option<Self> {
-        let timers = timers.iter().map(|pending| {
-            let timer = pending.timer.get::<N::Timer>().filter(|_| !pending.is_choice())?;
-            Some((pending.length.at_least(), timer.clone()))
-        });
-        Some(Self { own, node: node.clone(), now: Duration::ZERO, timers: timers.collect::<Option<_>>()? })
+        if timers.iter().any(PendingTimer::is_choice) {
+            return None;
+        }
+        let timers =
+            timers.iter().map(|pending| (pending.length.at_least(), pending.timer.clone())).collect();
+        Some(Self { own, node: node.clone(), now: Duration::ZERO, timers })
     }
 
     /// Fires the next timer, and returns what it sends. Returns `None` if it has no timer, or leads.
-    fn fire(&mut self) -> Option<Vec<Sent<N>>> {
+    fn fire(&mut self) -> Option<Vec<Envelope>> {
         let next =
             (0..self.timers.len()).min_by_key(|at| self.timers[*at].0).filter(|_| !self.node.leads())?;
         let timer;
         (self.now, timer) = self.timers.remove(next);
-        let sent = self.run(|node, ctx| node.on_timer(timer.clone(), ctx));
+        let sent = self.adopt(fire(&self.node, self.own, &timer));
         Some(self.settle(sent))
     }
 
     /// Handles those of the messages that are for it, and returns what it sends.
-    fn receive(&mut self, messages: &[Sent<N>]) -> Vec<Sent<N>> {
+    fn receive(&mut self, messages: &[Envelope]) -> Vec<Envelope> {
         let (own, mut answers) = (self.own, Vec::new());
-        for (from, _, message) in messages.iter().filter(|(_, to, _)| *to == own) {
-            let sent = self.run(|node, ctx| node.on_message(*from, message.clone(), ctx));
+        for envelope in messages.iter().filter(|envelope| envelope.to == own) {
+            let sent = self.adopt(deliver(&self.node, envelope));
             answers.extend(self.settle(sent));
         }
         answers
     }
 
     /// Returns the server after two sets of answers, if it leads then and not earlier.
-    fn elected_by(&self, first: &[Sent<N>], second: &[Sent<N>]) -> Option<N> {
+    fn elected_by(&self, first: &[Envelope], second: &[Envelope]) -> Option<N> {
         let mut copy = self.clone();
         copy.receive(first);
         if copy.node.leads() {
@@ -146,39 +144,30 @@ impl<N: Node + Inspect> Alone<N> {
     }
 
     /// Handles its messages to itself, and returns the others.
-    fn settle(&mut self, sent: Vec<Sent<N>>) -> Vec<Sent<N>> {
+    fn settle(&mut self, sent: Vec<Envelope>) -> Vec<Envelope> {
         let (mut open, mut others, mut handled) = (VecDeque::from(sent), Vec::new(), 0);
-        while let Some((from, to, message)) = open.pop_front() {
-            if to != self.own {
-                others.push((from, to, message));
+        while let Some(envelope) = open.pop_front() {
+            if envelope.to != self.own {
+                others.push(envelope);
             } else if handled < OWN_MESSAGES_MAX {
                 handled += 1;
-                open.extend(self.run(|node, ctx| node.on_message(from, message.clone(), ctx)));
+                open.extend(self.adopt(deliver(&self.node, &envelope)));
             }
         }
         others
     }
 
-    fn run(&mut self, handler: impl Fn(&mut N, &mut Context<N::Message, N::Timer>)) -> Vec<Sent<N>> {
-        let ctx;
-        (self.node, ctx) = with_first_options(|| {
-            let (mut node, mut ctx) = (self.node.clone(), Context::new(self.own));
-            handler(&mut node, &mut ctx);
-            (node, ctx)
-        });
-        let mut sent = Vec::new();
-        for effect in ctx.into_effects() {
-            match effect {
-                Effect::Send { to, message } => sent.push((self.own, to, message)),
-                Effect::SetTimer { timer, length } if length.is_cancel() => {
-                    self.timers.retain(|(_, pending)| encode(pending).ok() != encode(&timer).ok());
-                }
-                Effect::SetTimer { timer, length } => {
-                    self.timers.push((self.now.saturating_add(length.at_least()), timer));
-                }
-                Effect::Persist(_) => {}
+    /// Takes over the result of a handler, if it could be tried, and returns its messages.
+    fn adopt(&mut self, handled: Option<Handled<N>>) -> Vec<Envelope> {
+        let Some(handled) = handled else { return Vec::new() };
+        self.node = handled.node;
+        for PendingTimer { timer, length } in handled.timers {
+            if length.is_cancel() {
+                self.timers.retain(|(_, pending)| pending.bytes() != timer.bytes());
+            } else {
+                self.timers.push((self.now.saturating_add(length.at_least()), timer));
             }
         }
-        sent
+        handled.sent
     }
 }

@@ -13,6 +13,7 @@ use crate::predicates::{self as p, Group, describe};
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
+    #[inline(never)]
     pub fn rules(&self) -> Vec<Rule> {
         let rule = |name: &str, check: fn(&Self, &Execution<'_>, usize) -> Option<Breach>| {
             let group = self.clone();

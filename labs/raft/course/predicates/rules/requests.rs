@@ -11,7 +11,7 @@ use crate::inspect::{EntryKind, Role};
 
 /// Whether a message that a client sent in an event has a write that is not in the leader's log, and follows all that are.
 fn is_new_write(
-    servers: &Servers<'_, '_>,
+    servers: &Servers<'_, '_, impl Server>,
     change: &Change<'_>,
     (request, sent): (&Envelope, usize),
 ) -> Option<bool> {
@@ -29,7 +29,7 @@ fn is_new_write(
 }
 
 /// Only a leader that has no other work is judged: a design may hold commands back while entries are open or members change.
-pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn leaders_take_commands(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (path, change) = (servers.path, servers.change(number)?);
     let Change { server, after, .. } = change;
     let is_idle = after.commit_index() == after.last_index() && after.configuration().is_none();

@@ -1,9 +1,10 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
+pub(crate) mod erased;
 mod picture;
 
 use clientserver::{KvCommand, KvResponse};
-use framework::testing::{System, SystemError, Workload};
+use framework::testing::{AnyNode, System, SystemError, Workload};
 use framework::{Address, Client, Node};
 
 use crate::admin::{AdminClient, AdminCommand, AdminResponse};
@@ -33,6 +34,12 @@ pub trait Design: Send + Sync + 'static {
 
     /// Creates a client of these servers.
     fn client(&self, servers: &[Address]) -> Self::Client;
+
+    /// Returns a server in the form for a system.
+    #[doc(hidden)]
+    fn hosted_server(server: Self::Server) -> Box<dyn AnyNode> {
+        Box::new(server)
+    }
 }
 
 /// A solution of parts 7 and 8: its servers obey an administrator.
@@ -96,10 +103,10 @@ pub fn add_servers<D: Design>(
     let (group, spare) = servers.split_at(usize::from(members).min(servers.len()));
     system.set_picture(picture::picture::<D::Server>(group));
     for own in group {
-        system.add(*own, design.server(*own, group, options))?;
+        system.add_any(*own, D::hosted_server(design.server(*own, group, options)))?;
     }
     for own in spare {
-        system.add(*own, design.server(*own, &[], options))?;
+        system.add_any(*own, D::hosted_server(design.server(*own, &[], options)))?;
     }
     Ok(servers)
 }

@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use framework::order;
-use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Outcome, PendingTimer, Predicate, View, encode};
-use framework::{Address, Context, Node};
+use framework::testing::predicate::trial::{Handled, deliver, fire};
+use framework::testing::{Envelope, Outcome, Payload, PendingTimer, Predicate, View};
+use framework::{Address, Node};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
-use crate::predicates::transfer::handled;
 use crate::predicates::{Group, term_at};
 
 /// The number of timers after which a leader is taken not to step down.
@@ -55,7 +54,7 @@ fn ignored_answers<N: Node + Inspect>(
     let mut answered = Vec::new();
     while !is_quorum(configuration, |server| server == leader || answered.contains(&server)) {
         let (follower, other) = followers.next()?;
-        answered.extend(copy.round_trip(follower, other.clone()).then_some(follower));
+        answered.extend(copy.round_trip(follower, other.clone())?.then_some(follower));
     }
     // An answer may have ended a transfer or a joint configuration, or reset the timer.
     if copy.node.role() != Role::Leader
@@ -77,24 +76,24 @@ fn ignored_answers<N: Node + Inspect>(
 }
 
 /// A copy of a leader that runs by itself in virtual time.
-struct Isolated<N: Node> {
+struct Isolated<N> {
     own: Address,
     node: N,
     now: Duration,
     /// The pending timers, with the times at which they fire.
-    timers: Vec<(Duration, N::Timer)>,
+    timers: Vec<(Duration, Payload)>,
     /// For each receiver, the messages of the latest timer that sent it any.
-    latest: Vec<(Address, N::Message)>,
+    latest: Vec<Envelope>,
 }
 
 impl<N: Node + Inspect> Isolated<N> {
     /// Returns `None` while a handler waits for a choice.
     fn new(own: Address, node: &N, timers: &[PendingTimer]) -> Option<Self> {
-        let timers = timers.iter().map(|pending| {
-            let timer = pending.timer.get::<N::Timer>().filter(|_| !pending.is_choice())?;
-            Some((pending.length.at_least(), timer.clone()))
-        });
-        let timers = timers.collect::<Option<_>>()?;
+        if timers.iter().any(PendingTimer::is_choice) {
+            return None;
+        }
+        let timers =
+            timers.iter().map(|pending| (pending.length.at_least(), pending.timer.clone())).collect();
         Some(Self { own, node: node.clone(), now: Duration::ZERO, timers, latest: Vec::new() })
     }
 
@@ -102,57 +101,43 @@ impl<N: Node + Inspect> Isolated<N> {
     fn run_until_it_would_step_down(&mut self) -> Option<Duration> {
         for _ in 0..TIMERS_MAX {
             let next = (0..self.timers.len()).min_by_key(|at| self.timers[*at].0)?;
-            let (node, ctx) = with_first_options(|| {
-                let (mut node, mut ctx) = (self.node.clone(), Context::new(self.own));
-                node.on_timer(self.timers[next].1.clone(), &mut ctx);
-                (node, ctx)
-            });
+            let handled = fire(&self.node, self.own, &self.timers[next].1)?;
             self.now = self.timers[next].0;
-            if node.role() != Role::Leader {
+            if handled.node.role() != Role::Leader {
                 return Some(self.now);
             }
             self.timers.remove(next);
-            let sent = self.adopt((node, ctx));
-            self.latest.retain(|(earlier, _)| sent.iter().all(|(to, _)| to != earlier));
+            let sent = self.adopt(handled);
+            self.latest.retain(|earlier| sent.iter().all(|later| later.to != earlier.to));
             self.latest.extend(sent);
         }
         None
     }
 
     /// Delivers the latest messages to a follower, and its answers to the leader. Returns whether there were any.
-    fn round_trip(&mut self, follower: Address, mut node: N) -> bool {
+    fn round_trip(&mut self, follower: Address, mut node: N) -> Option<bool> {
         let mut has_answered = false;
-        for (_, message) in self.latest.clone().into_iter().filter(|(to, _)| *to == follower) {
-            let ctx;
-            (node, ctx) = handled(&node, (self.own, follower), message);
-            for effect in ctx.into_effects() {
-                if let Effect::Send { to, message } = effect
-                    && to == self.own
-                {
-                    self.adopt(handled(&self.node, (follower, to), message));
-                    has_answered = node.role() == Role::Follower;
-                }
+        for request in self.latest.clone().iter().filter(|request| request.to == follower) {
+            let handled = deliver(&node, request)?;
+            node = handled.node;
+            for answer in handled.sent.iter().filter(|answer| answer.to == request.from) {
+                self.adopt(deliver(&self.node, answer)?);
+                has_answered = node.role() == Role::Follower;
             }
         }
-        has_answered
+        Some(has_answered)
     }
 
     /// Takes over the result of a handler, and returns its messages.
-    fn adopt(&mut self, (node, ctx): (N, Context<N::Message, N::Timer>)) -> Vec<(Address, N::Message)> {
-        self.node = node;
-        let mut sent = Vec::new();
-        for effect in ctx.into_effects() {
-            match effect {
-                Effect::Send { to, message } => sent.push((to, message)),
-                Effect::SetTimer { timer, length } if length.is_cancel() => {
-                    self.timers.retain(|(_, pending)| encode(pending).ok() != encode(&timer).ok());
-                }
-                Effect::SetTimer { timer, length } => {
-                    self.timers.push((self.now.saturating_add(length.at_least()), timer))
-                }
-                Effect::Persist(_) => {}
+    fn adopt(&mut self, handled: Handled<N>) -> Vec<Envelope> {
+        self.node = handled.node;
+        for PendingTimer { timer, length } in handled.timers {
+            if length.is_cancel() {
+                self.timers.retain(|(_, pending)| pending.bytes() != timer.bytes());
+            } else {
+                self.timers.push((self.now.saturating_add(length.at_least()), timer));
             }
         }
-        sent
+        handled.sent
     }
 }

@@ -155,6 +155,7 @@ impl Scope {
     }
 
     /// Returns the invariants of these topics that apply. It adds the rows that need a design's clients, or follow them.
+    #[inline(never)]
     pub fn invariants<D: Design + Default>(
         &self,
         group: &Group<D::Server>,
@@ -179,6 +180,7 @@ impl Scope {
     }
 
     /// Returns all step invariants that apply.
+    #[inline(never)]
     pub fn step_invariants<D: Design + Default>(&self, group: &Group<D::Server>) -> Vec<StepPredicate> {
         let checks_leases = self.has_leases && (self.is_command || self.part == Some(9));
 
@@ -190,33 +192,39 @@ impl Scope {
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns all properties of states; those that show a mistake earliest come first.
+    #[inline(never)]
     pub fn invariants(&self) -> Vec<Predicate> {
         select(&Scope::default().state_rows(self), &[Election, Log])
     }
 
     /// Returns the further properties of states in which members change. (Part 8)
+    #[inline(never)]
     pub fn membership_invariants(&self) -> Vec<Predicate> {
         let scope = Scope { is_command: true, is_administered: true, ..Scope::default() };
         select(&scope.state_rows(self), &[Membership])
     }
 
     /// Returns the properties of states that are about elections alone, for part 2.
+    #[inline(never)]
     pub fn election_invariants(&self) -> Vec<Predicate> {
         select(&Scope::default().state_rows(self), &[Election])
     }
 
     /// Returns all properties of steps. A search that checks them is slower: it has to take every step.
+    #[inline(never)]
     pub fn step_invariants(&self) -> Vec<StepPredicate> {
         select(&thorough(false).step_rows(self), &[Election, Log])
     }
 
     /// Returns the properties of steps that are about elections alone, for part 2.
+    #[inline(never)]
     pub fn election_step_invariants(&self) -> Vec<StepPredicate> {
         select(&thorough(false).step_rows(self), &[Election])
     }
 
     /// Returns the properties about why a vote, a term or a role may change. A message cannot have a later term than its sender has
     /// now, so they need no knowledge of messages. With an `administrator`, a command that any server forwards may depose a leader.
+    #[inline(never)]
     pub fn cause_invariants(&self, administrator: bool) -> Vec<StepPredicate> {
         select(&thorough(administrator).step_rows(self), &[Cause])
     }

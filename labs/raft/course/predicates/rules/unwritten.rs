@@ -6,11 +6,12 @@
 use framework::testing::predicate::Breach;
 use framework::testing::{Event, Value};
 
+use super::probe::Server;
 use super::{Change, Servers, values};
 use crate::inspect::{EntryKind, Inspect, Role};
 
 /// A method of [`Inspect`].
-struct Method {
+struct Method<S> {
     name: &'static str,
     /// The skeleton's answer, and whether a server gives it.
     default: &'static str,
@@ -19,110 +20,113 @@ struct Method {
     fields: &'static [&'static str],
     /// An action of a server that contradicts the default, and whether a step shows that.
     deed: &'static str,
-    shows_deed: fn(&Servers<'_, '_>, &Change<'_>) -> bool,
+    shows_deed: fn(&Servers<'_, '_, S>, &Change<'_>) -> bool,
 }
 
-const OF_ELECTIONS: [Method; 3] = [
-    Method {
-        name: "current_term",
-        default: "0",
-        is_default: |server| server.current_term() == 0,
-        fields: &["current_term", "term"],
-        deed: "has started an election",
-        shows_deed: |servers, step| step.after.role() == Role::Candidate || speaks_first(servers, step),
-    },
-    Method {
-        name: "voted_for",
-        default: "`None`",
-        is_default: |server| server.voted_for().is_none(),
-        fields: &["voted_for", "vote"],
-        deed: "is a candidate, which votes for itself",
-        shows_deed: |_, step| step.after.role() == Role::Candidate,
-    },
-    Method {
-        name: "role",
-        default: "`Follower`",
-        is_default: |server| server.role() == Role::Follower,
-        fields: &["role", "state"],
-        deed: "has started an election",
-        shows_deed: speaks_first,
-    },
-];
+impl<S: Server> Method<S> {
+    const OF_ELECTIONS: [Self; 3] = [
+        Method {
+            name: "current_term",
+            default: "0",
+            is_default: |server| server.current_term() == 0,
+            fields: &["current_term", "term"],
+            deed: "has started an election",
+            shows_deed: |servers, step| step.after.role() == Role::Candidate || speaks_first(servers, step),
+        },
+        Method {
+            name: "voted_for",
+            default: "`None`",
+            is_default: |server| server.voted_for().is_none(),
+            fields: &["voted_for", "vote"],
+            deed: "is a candidate, which votes for itself",
+            shows_deed: |_, step| step.after.role() == Role::Candidate,
+        },
+        Method {
+            name: "role",
+            default: "`Follower`",
+            is_default: |server| server.role() == Role::Follower,
+            fields: &["role", "state"],
+            deed: "has started an election",
+            shows_deed: speaks_first,
+        },
+    ];
 
-const OF_LOGS: [Method; 7] = [
-    Method {
-        name: "last_index",
-        default: "0",
-        is_default: |server| server.last_index() == 0,
-        fields: &[],
-        deed: "has an entry",
-        shows_deed: |servers, step| step.after.commit_index() > 0 || has_appended(servers, step),
-    },
-    Method {
-        name: "entry",
-        default: "`None`",
-        is_default: |server| {
-            (server.first_index().saturating_sub(1)..=server.last_index())
-                .all(|index| server.entry(index).is_none())
+    const OF_LOGS: [Self; 7] = [
+        Method {
+            name: "last_index",
+            default: "0",
+            is_default: |server| server.last_index() == 0,
+            fields: &[],
+            deed: "has an entry",
+            shows_deed: |servers, step| step.after.commit_index() > 0 || has_appended(servers, step),
         },
-        fields: &[],
-        deed: "has an entry",
-        shows_deed: |_, step| step.after.last_index() > step.after.last_applied(),
-    },
-    Method {
-        name: "commit_index",
-        default: "0",
-        is_default: |server| server.commit_index() == 0,
-        fields: &["commit_index", "commit", "committed"],
-        deed: "has applied an entry",
-        shows_deed: |_, step| step.after.last_applied() > 0 || has_applied(step),
-    },
-    Method {
-        name: "last_applied",
-        default: "0",
-        is_default: |server| server.last_applied() == 0,
-        fields: &["last_applied", "applied"],
-        deed: "has applied an entry",
-        shows_deed: |_, step| has_applied(step),
-    },
-    Method {
-        name: "first_index",
-        default: "1",
-        is_default: |server| server.first_index() == 1,
-        fields: &[],
-        deed: "has discarded its first entry",
-        shows_deed: |_, step| {
-            let has_applied_it = (1..=step.after.last_index()).contains(&step.after.last_applied());
-            has_applied_it && step.after.entry(1).is_none()
+        Method {
+            name: "entry",
+            default: "`None`",
+            is_default: |server| {
+                (server.first_index().saturating_sub(1)..=server.last_index())
+                    .all(|index| server.entry(index).is_none())
+            },
+            fields: &[],
+            deed: "has an entry",
+            shows_deed: |_, step| step.after.last_index() > step.after.last_applied(),
         },
-    },
-    Method {
-        name: "snapshot",
-        default: "`None`",
-        is_default: |server| server.snapshot().is_none(),
-        fields: &[],
-        deed: "has discarded its first entry",
-        shows_deed: |_, step| step.after.first_index() > 1,
-    },
-    Method {
-        name: "configuration",
-        default: "`None`",
-        is_default: |server| server.configuration().is_none(),
-        fields: &[],
-        deed: "has a configuration in its log",
-        shows_deed: |_, step| {
-            let mut new = (step.before.last_index() + 1..=step.after.last_index())
-                .filter_map(|index| step.after.entry(index));
-            new.any(|entry| matches!(entry.kind, EntryKind::Configuration(_)))
+        Method {
+            name: "commit_index",
+            default: "0",
+            is_default: |server| server.commit_index() == 0,
+            fields: &["commit_index", "commit", "committed"],
+            deed: "has applied an entry",
+            shows_deed: |_, step| step.after.last_applied() > 0 || has_applied(step),
         },
-    },
-];
+        Method {
+            name: "last_applied",
+            default: "0",
+            is_default: |server| server.last_applied() == 0,
+            fields: &["last_applied", "applied"],
+            deed: "has applied an entry",
+            shows_deed: |_, step| has_applied(step),
+        },
+        Method {
+            name: "first_index",
+            default: "1",
+            is_default: |server| server.first_index() == 1,
+            fields: &[],
+            deed: "has discarded its first entry",
+            shows_deed: |_, step| {
+                let has_applied_it = (1..=step.after.last_index()).contains(&step.after.last_applied());
+                has_applied_it && step.after.entry(1).is_none()
+            },
+        },
+        Method {
+            name: "snapshot",
+            default: "`None`",
+            is_default: |server| server.snapshot().is_none(),
+            fields: &[],
+            deed: "has discarded its first entry",
+            shows_deed: |_, step| step.after.first_index() > 1,
+        },
+        Method {
+            name: "configuration",
+            default: "`None`",
+            is_default: |server| server.configuration().is_none(),
+            fields: &[],
+            deed: "has a configuration in its log",
+            shows_deed: |_, step| {
+                let mut new = (step.before.last_index() + 1..=step.after.last_index())
+                    .filter_map(|index| step.after.entry(index));
+                new.any(|entry| matches!(entry.kind, EntryKind::Configuration(_)))
+            },
+        },
+    ];
+}
 
-pub(super) fn inspect_is_written(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn inspect_is_written<S: Server>(servers: &Servers<'_, '_, S>, number: usize) -> Option<Breach> {
     // Part 1 has one server and needs neither terms nor any of the methods.
     let step =
         servers.change(number).filter(|step| servers.addresses.len() > 1 || step.after.current_term() > 0)?;
-    let methods = OF_ELECTIONS.iter().chain(OF_LOGS.iter().filter(|_| servers.has_clients()));
+    let methods =
+        Method::<S>::OF_ELECTIONS.iter().chain(Method::OF_LOGS.iter().filter(|_| servers.has_clients()));
 
     let mut unwritten = methods.filter_map(|method| Some((method, method.contradiction(servers, &step)?)));
     let (Method { name, default, .. }, contradiction) = unwritten.next()?;
@@ -136,9 +140,9 @@ pub(super) fn inspect_is_written(servers: &Servers<'_, '_>, number: usize) -> Op
     Some(Breach::at(number, reason))
 }
 
-impl Method {
+impl<S: Server> Method<S> {
     /// The reason why the skeleton's answer is wrong after a step, if the method never gives another.
-    fn contradiction(&self, servers: &Servers<'_, '_>, step: &Change<'_>) -> Option<String> {
+    fn contradiction(&self, servers: &Servers<'_, '_, S>, step: &Change<'_>) -> Option<String> {
         let last = servers.path.last();
         if !(self.is_default)(step.after) || !servers.at(last, step.server).is_none_or(self.is_default) {
             return None;
@@ -153,7 +157,7 @@ impl Method {
     }
 
     /// The name of the method's field, and whether it has left its initial value.
-    fn field(&self, servers: &Servers<'_, '_>, step: &Change<'_>) -> Option<(&'static str, bool)> {
+    fn field(&self, servers: &Servers<'_, '_, S>, step: &Change<'_>) -> Option<(&'static str, bool)> {
         self.fields.iter().find_map(|name| {
             let initial = servers.path.after(0).any_node(step.server)?.value();
             values::field(&initial, name).filter(|value| is_initial(value))?;
@@ -170,7 +174,7 @@ fn is_initial(field: &Value) -> bool {
 }
 
 /// Whether a timeout makes a follower that has heard nothing so far change its fields and call another server.
-fn speaks_first(servers: &Servers<'_, '_>, step: &Change<'_>) -> bool {
+fn speaks_first(servers: &Servers<'_, '_, impl Server>, step: &Change<'_>) -> bool {
     let path = servers.path;
     step.after.role() == Role::Follower
         && path.events_at(step.server, step.number).all(|at| matches!(path.event(at), Event::Fire { .. }))
@@ -179,7 +183,7 @@ fn speaks_first(servers: &Servers<'_, '_>, step: &Change<'_>) -> bool {
 }
 
 /// Whether a leader's list of entries has grown, or it keeps a command and passes it on.
-fn has_appended(servers: &Servers<'_, '_>, step: &Change<'_>) -> bool {
+fn has_appended(servers: &Servers<'_, '_, impl Server>, step: &Change<'_>) -> bool {
     let fields = |number: usize| servers.path.after(number).any_node(step.server).map(|node| node.value());
     let Some((before, after)) = fields(step.number - 1).zip(fields(step.number)) else { return false };
     let has_grown = |name: &&str| match (values::field(&before, name), values::field(&after, name)) {

@@ -1,8 +1,8 @@
 //! Leadership transfer, recognized by its effect, since tests know no message of a solution. (Part 7)
 
-use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Event, Outcome, Step, StepPredicate};
-use framework::{Address, Context, Node};
+use framework::testing::predicate::trial::{Handled, deliver};
+use framework::testing::{Envelope, Event, Outcome, Step, StepPredicate};
+use framework::{Address, Node};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
@@ -19,17 +19,18 @@ pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
         let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
         // A change that has begun must continue.
         let is_joint = node.configuration().is_some_and(Configuration::is_joint);
-        let accepts = step.after.any_message(|from, to, request: &N::Message| {
-            to == leader && step.after.worker(from).is_some() && {
-                let (tried, _) = handled(node, (from, to), request.clone());
-                let mut added =
-                    (node.last_index() + 1..=tried.last_index()).filter_map(|index| tried.entry(index));
-                added.any(|entry| match entry.kind {
-                    EntryKind::Command(_) => true,
-                    EntryKind::Configuration(_) => !is_joint,
-                    EntryKind::Noop => false,
-                })
-            }
+        let would_append = |request: &Envelope| {
+            let Some(Handled { node: tried, .. }) = deliver(node, request) else { return false };
+            let mut added =
+                (node.last_index() + 1..=tried.last_index()).filter_map(|index| tried.entry(index));
+            added.any(|entry| match entry.kind {
+                EntryKind::Command(_) => true,
+                EntryKind::Configuration(_) => !is_joint,
+                EntryKind::Noop => false,
+            })
+        };
+        let accepts = step.after.any_envelope(|request| {
+            request.to == leader && step.after.worker(request.from).is_some() && would_append(request)
         });
         if !accepts {
             return Outcome::holds();
@@ -48,26 +49,12 @@ fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> 
     // A leader that leaves the group may hand over without a transfer.
     let stays = |node: &N| node.configuration().is_none_or(|its| its.voters.contains(&leader));
     let after = step.after.node::<N>(leader).filter(|node| node.role() == Role::Leader && stays(node))?;
-    let (_, sent) =
-        handled(step.before.node::<N>(leader)?, (envelope.from, leader), envelope.message.to().ok()?);
-    sent.into_effects().into_iter().find_map(|effect| {
-        let Effect::Send { to, message } = effect else { return None };
+    let handled = deliver(step.before.node::<N>(leader)?, envelope)?;
+    handled.sent.iter().find_map(|sent| {
         // A server whose log is not complete yet may stand when it gets the rest, because of an earlier message.
         let end = |node: &N| (node.last_index(), term_at(node, node.last_index()));
         let is_ready = |node: &&N| node.role() == Role::Follower && end(node) == end(after);
-        let (tried, _) = handled(step.after.node::<N>(to).filter(is_ready)?, (leader, to), message);
-        (tried.role() == Role::Candidate).then_some((after, to))
-    })
-}
-
-pub(super) fn handled<N: Node>(
-    node: &N,
-    (from, to): (Address, Address),
-    message: N::Message,
-) -> (N, Context<N::Message, N::Timer>) {
-    with_first_options(|| {
-        let (mut node, mut ctx) = (node.clone(), Context::new(to));
-        node.on_message(from, message.clone(), &mut ctx);
-        (node, ctx)
+        let tried = deliver(step.after.node::<N>(sent.to).filter(is_ready)?, sent)?.node;
+        (tried.role() == Role::Candidate).then_some((after, sent.to))
     })
 }

@@ -2,13 +2,14 @@
 
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::values::SentEntry;
 use super::{Change, Servers, values};
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::{describe, term_at};
 
 /// The step of a follower, and the first index at which it changes its log other than by compaction.
-fn replication<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, u64)> {
+fn replication<'a>(servers: &Servers<'_, 'a, impl Server>, number: usize) -> Option<(Change<'a>, u64)> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Follower)?;
     let Change { before, after, .. } = change;
     if before.role() == Role::Leader && before.current_term() == after.current_term() {
@@ -21,13 +22,17 @@ fn replication<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'
 }
 
 /// The latest state up to an event of the leader of a term. Its log has only grown since it sent anything.
-fn leader_of<'a>(servers: &Servers<'_, 'a>, term: u64, number: usize) -> Option<&'a dyn Inspect> {
+fn leader_of<'a>(
+    servers: &Servers<'_, 'a, impl Server>,
+    term: u64,
+    number: usize,
+) -> Option<&'a dyn Inspect> {
     servers.past(number).find(|server| server.role() == Role::Leader && server.current_term() == term)
 }
 
 /// The mistake of the event that sent an event's message, if its entries are not those after `prev_log_index` in the sender's log.
 /// The receiver cannot know better.
-fn false_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+fn false_entries(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let sender = servers.sender(number).filter(|sender| sender.number > 0)?;
     let leader = sender.state?;
     let message = &sender.envelope.message;
@@ -62,7 +67,7 @@ fn false_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     Some(Breach::at(sender.number, reason))
 }
 
-pub(super) fn entries_are_current(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn entries_are_current(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, index) = replication(servers, number)?;
     let sender = servers.sender(number)?;
     let (term, theirs) = (after.current_term(), sender.state?.current_term());
@@ -73,7 +78,10 @@ pub(super) fn entries_are_current(servers: &Servers<'_, '_>, number: usize) -> O
     (theirs < term).then(|| servers.by_term(number, reason))
 }
 
-pub(super) fn removes_only_conflicts(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn removes_only_conflicts(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let (Change { server, before, after, .. }, index) = replication(servers, number)?;
     let (removed, leader) = (before.entry(index)?, leader_of(servers, after.current_term(), number)?);
     if term_at(leader, index) != Some(removed.term) {
@@ -85,7 +93,7 @@ pub(super) fn removes_only_conflicts(servers: &Servers<'_, '_>, number: usize) -
     false_entries(servers, number).or(Some(Breach::at(number, reason)))
 }
 
-pub(super) fn follows_leader(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn follows_leader(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, changed) = replication(servers, number)?;
     let (sender, leader) = (servers.sender(number)?, leader_of(servers, after.current_term(), number)?);
     after.entry(changed)?;

@@ -5,6 +5,7 @@ use framework::Address;
 use framework::testing::predicate::Breach;
 
 use super::Servers;
+use super::probe::Server;
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::term_at;
 
@@ -21,7 +22,7 @@ struct Answer {
     replied: usize,
 }
 
-fn answer(servers: &Servers<'_, '_>, number: usize) -> Option<Answer> {
+fn answer(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Answer> {
     let path = servers.path;
     let (reply, replied) = path.received(number)?;
     let worker = |number: usize| path.after(number).worker(reply.to);
@@ -42,7 +43,7 @@ fn answer(servers: &Servers<'_, '_>, number: usize) -> Option<Answer> {
     })
 }
 
-pub(super) fn reply_is_fresh(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn reply_is_fresh(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Answer { client, sequence, asked, replied, .. } = answer(servers, number)?;
     if servers.path.after(number).worker(client)?.result_count() as u64 > sequence {
         let reason =
@@ -55,7 +56,7 @@ pub(super) fn reply_is_fresh(servers: &Servers<'_, '_>, number: usize) -> Option
     (replied < asked).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn write_is_committed(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn write_is_committed(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Answer { client, sequence, command, server, asked, replied } = answer(servers, number)?;
     if matches!(command?, KvCommand::Get { .. }) || replied <= asked {
         return None;
@@ -74,7 +75,7 @@ pub(super) fn write_is_committed(servers: &Servers<'_, '_>, number: usize) -> Op
     (!servers.past(replied).any(may_have_committed)).then(|| Breach::at(replied, reason))
 }
 
-pub(super) fn read_is_current(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn read_is_current(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let answer =
         answer(servers, number).filter(|answer| matches!(answer.command, Some(KvCommand::Get { .. })))?;
     let Answer { client, server, asked, replied, .. } = answer;
@@ -100,7 +101,7 @@ pub(super) fn read_is_current(servers: &Servers<'_, '_>, number: usize) -> Optio
 }
 
 /// The step before the reply in which the leader came to trust its store for a stale read, if there is one.
-fn false_assurance(servers: &Servers<'_, '_>, answer: &Answer) -> Option<Breach> {
+fn false_assurance(servers: &Servers<'_, '_, impl Server>, answer: &Answer) -> Option<Breach> {
     let (path, &Answer { client, server, asked, replied, .. }) = (servers.path, answer);
     let leader = servers.at(replied, server).filter(|state| state.role() == Role::Leader)?;
     let term = leader.current_term();

@@ -4,6 +4,7 @@ use clientserver::KvCommand;
 use framework::testing::predicate::Breach;
 use framework::testing::{Event, Value};
 
+use super::probe::Server;
 use super::{Change, Servers, values};
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, EntryView, Inspect, Role};
@@ -16,7 +17,7 @@ fn end(server: &dyn Inspect) -> u64 {
 
 /// The entries of a server's log up to an index. Discarded ones come from earlier logs that match it; `None` if no log showed them.
 fn entries<'a>(
-    servers: &Servers<'_, 'a>,
+    servers: &Servers<'_, 'a, impl Server>,
     number: usize,
     (mut index, mut term): (u64, u64),
 ) -> Option<Vec<EntryView<'a>>> {
@@ -37,17 +38,17 @@ fn entries<'a>(
 }
 
 /// The applied entries of an event's server.
-fn applied<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Vec<EntryView<'a>>> {
+fn applied<'a>(servers: &Servers<'_, 'a, impl Server>, number: usize) -> Option<Vec<EntryView<'a>>> {
     let state = servers.at(number, servers.path.event(number).node())?;
     entries(servers, number, (state.last_applied(), term_at(state, state.last_applied())?))
 }
 
 /// The first event that made a snapshot up to an index, or beyond it.
-fn compaction(servers: &Servers<'_, '_>, number: usize, index: u64) -> Option<usize> {
+fn compaction(servers: &Servers<'_, '_, impl Server>, number: usize, index: u64) -> Option<usize> {
     (1..number).find(|at| servers.change(*at).is_some_and(|change| end(change.after) >= index))
 }
 
-pub(super) fn describes_its_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn describes_its_entries(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let (snapshot, index) = (after.snapshot()?, end(after));
     if index <= end(before) {
@@ -75,7 +76,7 @@ pub(super) fn describes_its_entries(servers: &Servers<'_, '_>, number: usize) ->
     (own != newest).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn conflicting_tail_goes(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn conflicting_tail_goes(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let (snapshot, index) = (after.snapshot()?, end(after));
     let replaced = before.entry(index).filter(|entry| entry.term != snapshot.last_included_term)?;
@@ -90,7 +91,7 @@ pub(super) fn conflicting_tail_goes(servers: &Servers<'_, '_>, number: usize) ->
 }
 
 /// Only for designs that are seen to keep their sessions in an `AmoApplication`.
-pub(super) fn sessions_stay(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn sessions_stay(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (path, server) = (servers.path, servers.path.event(number).node());
     let (fields, mut judged) = (servers.new_fields(number)?, Vec::new());
     let (index, client) = (1..).zip(applied(servers, number)?).find_map(|(index, entry)| {
@@ -128,7 +129,7 @@ pub(super) fn sessions_stay(servers: &Servers<'_, '_>, number: usize) -> Option<
     })
 }
 
-pub(super) fn store_matches_entries(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn store_matches_entries(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let server = servers.path.event(number).node();
     let state = servers.at(number, server).filter(|state| state.first_index() > 1)?;
     let wrong = wrong_value(&mut applied(servers, number)?.into_iter(), state.store())?;

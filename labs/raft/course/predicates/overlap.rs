@@ -1,8 +1,9 @@
 //! Explains a commit during an earlier leader's lease, by the leases and waits of the path. It decides no points.
 
-use framework::testing::predicate::{Breach, Execution, with_first_options};
-use framework::testing::{Effect, Event, Payload, PendingTimer};
-use framework::{Address, Context, Node};
+use framework::testing::predicate::trial::{deliver, fire};
+use framework::testing::predicate::{Breach, Execution};
+use framework::testing::{Event, PendingTimer};
+use framework::{Address, Node};
 
 use crate::inspect::{Inspect, Role};
 
@@ -49,21 +50,13 @@ pub(super) fn explain<N: Node + Inspect>(
 
 /// Runs the handler of a message or a timer on a copy of a server. Returns the timers that it sets.
 fn run<N: Node>(copy: &mut N, event: &Event) -> Option<Vec<PendingTimer>> {
-    let (node, ctx) = with_first_options(|| {
-        let (mut node, mut ctx) = (copy.clone(), Context::new(event.node()));
-        match event {
-            Event::Deliver(envelope) => node.on_message(envelope.from, envelope.message.to().ok()?, &mut ctx),
-            Event::Fire { timer, .. } => node.on_timer(timer.timer.get::<N::Timer>()?.clone(), &mut ctx),
-            _ => return None,
-        }
-        Some((node, ctx))
-    })?;
-    *copy = node;
-    let timers = ctx.into_effects().into_iter().filter_map(|effect| match effect {
-        Effect::SetTimer { timer, length } => Some(PendingTimer { timer: Payload::new(timer).ok()?, length }),
-        _ => None,
-    });
-    Some(timers.collect())
+    let handled = match event {
+        Event::Deliver(envelope) => deliver(copy, envelope)?,
+        Event::Fire { node, timer } => fire(copy, *node, &timer.timer)?,
+        _ => return None,
+    };
+    *copy = handled.node;
+    Some(handled.timers)
 }
 
 /// Whether an event sets a timer. One that replaces an equal timer shows only in the effects of the handler.

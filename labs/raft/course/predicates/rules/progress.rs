@@ -6,18 +6,22 @@ use framework::Address;
 use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::{Change, Sender, Servers, is_voter, names};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
 use crate::predicates::term_at;
 
 /// Whether the message is the only one that a step sent to its receiver, and so is the reply to that step's request.
-fn is_only_reply(servers: &Servers<'_, '_>, sender: &Sender<'_>) -> bool {
+fn is_only_reply(servers: &Servers<'_, '_, impl Server>, sender: &Sender<'_>) -> bool {
     servers.sent(sender.number).iter().filter(|sent| sent.to == sender.envelope.to).count() == 1
 }
 
 /// Only requests before the first leader are judged: afterwards, a server may ignore candidates for the sake of that leader.
-pub(super) fn vote_requests_are_handled(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn vote_requests_are_handled(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let Change { server, after, .. } = servers.change(number)?;
     let request = servers.sender(number)?;
     let candidate = request
@@ -35,7 +39,7 @@ pub(super) fn vote_requests_are_handled(servers: &Servers<'_, '_>, number: usize
         return None;
     }
 
-    let mut copy = (servers.look)(view, server)?.copy();
+    let mut copy = servers.look(view, server)?.copy();
     let (receivers, timers) = copy.handle(server, Some(request.address), &request.envelope.message)?;
     let reason = format!(
         "{} asks for votes in term {}, but {server} neither adopts that term nor answers (§5.2)",
@@ -45,7 +49,7 @@ pub(super) fn vote_requests_are_handled(servers: &Servers<'_, '_>, number: usize
     (receivers.is_empty() && timers.is_empty()).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn majority_elects(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Candidate)?;
     let Change { server, after, .. } = change;
     let own = (after.current_term(), Some(server));
@@ -69,7 +73,7 @@ pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Optio
     })
 }
 
-pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn majority_commits(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
     let (term, index) = (after.current_term(), after.last_index());
@@ -100,7 +104,7 @@ pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
     is_stuck.then(|| servers.by_term(number, reason))
 }
 
-pub(super) fn commits_are_applied(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn commits_are_applied(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, after, .. } = servers.change(number).filter(|_| servers.has_clients())?;
     let (index, applied) = (after.commit_index(), after.last_applied());
     servers.never(number, &|later, _| later.last_applied() >= index || later.last_applied() > applied).then(
@@ -114,7 +118,7 @@ pub(super) fn commits_are_applied(servers: &Servers<'_, '_>, number: usize) -> O
 }
 
 /// Blames the step that left a voter without the timer that it started with.
-pub(super) fn voters_time_out(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn voters_time_out(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (path, server) = (servers.path, servers.path.event(number).node());
     let state = servers.at(number, server).filter(|state| state.role() != Role::Leader)?;
     let kinds = |number: usize| path.after(number).timers(server).iter().map(|pending| pending.timer.kind());
@@ -140,7 +144,7 @@ pub(super) fn voters_time_out(servers: &Servers<'_, '_>, number: usize) -> Optio
     Some(Breach::at(since, reason))
 }
 
-pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn leaders_reach_members(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, after, .. } = servers.change(number).filter(|c| c.after.role() == Role::Leader)?;
     let configuration = servers.configuration(after);
     // A learner needs no heartbeats, and its leader may know that it has everything.
@@ -170,7 +174,10 @@ pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) ->
 }
 
 /// Blames the leader's longest timeout, at which it is likely to count who has answered.
-pub(super) fn lonely_leaders_step_down(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn lonely_leaders_step_down(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let Event::Fire { timer, .. } = servers.path.event(number) else { return None };
     let Change { server, before, after, .. } = servers.change(number)?;
     let pending = servers.path.after(number).timers(server);
@@ -185,7 +192,7 @@ pub(super) fn lonely_leaders_step_down(servers: &Servers<'_, '_>, number: usize)
         .then(|| Breach::at(number, reason))
 }
 
-pub(super) fn changes_are_finished(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn changes_are_finished(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, after, .. } = servers.change(number).filter(|c| c.after.role() == Role::Leader)?;
     let (index, newest) = configurations(after).next()?;
     if index > after.commit_index() || term_at(after, after.commit_index()) != Some(after.current_term()) {

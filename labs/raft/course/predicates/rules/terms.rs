@@ -3,11 +3,12 @@
 use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::{Change, Sender, Servers, is_campaigning};
 use crate::inspect::Role;
 
 /// A server enters a term by campaigning in it, or by hearing from a server that has reached it.
-pub(super) fn term_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn term_has_cause(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let (old, new) = (before.current_term(), after.current_term());
     if new <= old || (new == old + 1 && after.voted_for() == Some(server)) {
@@ -26,7 +27,7 @@ pub(super) fn term_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option
     })
 }
 
-pub(super) fn vote_ends_with_term(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn vote_ends_with_term(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let (vote, sender) = (after.voted_for()?, servers.sender(number)?);
     let (old, new) = (before.current_term(), after.current_term());
@@ -44,7 +45,10 @@ pub(super) fn vote_ends_with_term(servers: &Servers<'_, '_>, number: usize) -> O
 }
 
 /// The step and its message, if the server stays behind the term of that message.
-fn stays_behind<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>, Breach)> {
+fn stays_behind<'a>(
+    servers: &Servers<'_, 'a, impl Server>,
+    number: usize,
+) -> Option<(Change<'a>, Sender<'a>, Breach)> {
     let (change, sender) = (servers.change(number)?, servers.sender(number)?);
     let (term, theirs) = (change.after.current_term(), sender.state?.current_term());
     (theirs > term).then(|| {
@@ -58,7 +62,7 @@ fn stays_behind<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<
 }
 
 /// Only requests of leaders are judged: a server may ignore candidates, and pre-votes change no term.
-pub(super) fn later_terms_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn later_terms_win(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { before, after, .. }, sender, breach) = stays_behind(servers, number)?;
     // With this bug, no new server may adopt the term either, which is how a request is otherwise recognized.
     let takes_entries = after.last_index() > before.last_index() && sender.state?.role() == Role::Leader;
@@ -66,7 +70,7 @@ pub(super) fn later_terms_win(servers: &Servers<'_, '_>, number: usize) -> Optio
 }
 
 /// The same for answers to leaders and candidates.
-pub(super) fn later_replies_win(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn later_replies_win(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, sender, breach) = stays_behind(servers, number)?;
     let term = after.current_term();
     let asker = servers.sender(sender.number).filter(|asker| asker.address == server)?;
@@ -79,7 +83,7 @@ pub(super) fn later_replies_win(servers: &Servers<'_, '_>, number: usize) -> Opt
     (awaits_it && was_ahead).then_some(breach)
 }
 
-pub(super) fn later_terms_demote(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn later_terms_demote(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let role = match (before.role(), after.role()) {
         (Role::Candidate, Role::Candidate) => "a candidate",
@@ -96,7 +100,7 @@ pub(super) fn later_terms_demote(servers: &Servers<'_, '_>, number: usize) -> Op
     })
 }
 
-pub(super) fn candidates_give_way(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn candidates_give_way(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, after, .. } =
         servers.change(number).filter(|step| is_campaigning(step.after.role()))?;
     let from = servers.sender(number)?.address;
@@ -105,7 +109,10 @@ pub(super) fn candidates_give_way(servers: &Servers<'_, '_>, number: usize) -> O
     (servers.leader_term(number)? == after.current_term()).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn stale_leaders_are_ignored(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (term, theirs) = (before.current_term(), sender.state?.current_term());
     if theirs >= term || servers.leader_term(number).is_none() {
@@ -127,14 +134,17 @@ pub(super) fn stale_leaders_are_ignored(servers: &Servers<'_, '_>, number: usize
 }
 
 /// With check-quorum, only its answer to the leader brings a server in a later term back into the group.
-pub(super) fn stale_leaders_are_told(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn stale_leaders_are_told(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let (Change { server, before, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (from, term, theirs) = (sender.address, before.current_term(), sender.state?.current_term());
     if theirs >= term || servers.leader_term(number).is_none() || !servers.has_option(number, "check_quorum")
     {
         return None;
     }
-    let mut copy = (servers.look)(servers.path.after(number - 1), server)?.copy();
+    let mut copy = servers.look(servers.path.after(number - 1), server)?.copy();
     let (receivers, _) = copy.handle(server, Some(from), &sender.envelope.message)?;
     // A design may answer heartbeats only.
     let is_heartbeat = matches!(servers.path.event(sender.number), Event::Fire { .. });

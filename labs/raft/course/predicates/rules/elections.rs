@@ -5,13 +5,17 @@ use std::collections::BTreeSet;
 use framework::Address;
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::{Change, Sender, Servers, log_end, values};
 use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::{is_quorum, shortfall};
 
 /// The step and the candidate as it was when it asked, if the step grants a vote.
-fn vote<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>, &'a dyn Inspect)> {
+fn vote<'a>(
+    servers: &Servers<'_, 'a, impl Server>,
+    number: usize,
+) -> Option<(Change<'a>, Sender<'a>, &'a dyn Inspect)> {
     let (change, sender) = (servers.change(number)?, servers.sender(number)?);
     let vote = |server: &dyn Inspect| (server.current_term(), server.voted_for());
     let grants =
@@ -21,7 +25,7 @@ fn vote<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sen
     Some((change, sender, candidate))
 }
 
-pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn vote_is_of_term(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, sender, candidate) = vote(servers, number)?;
     let (term, theirs) = (after.current_term(), candidate.current_term());
     let reason =
@@ -30,7 +34,7 @@ pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Optio
 }
 
 /// If a request for votes or pre-votes misstates its sender's log: the first request that does.
-pub(super) fn false_request(servers: &Servers<'_, '_>, request: &Sender<'_>) -> Option<Breach> {
+pub(super) fn false_request(servers: &Servers<'_, '_, impl Server>, request: &Sender<'_>) -> Option<Breach> {
     let misstates = |number: usize| {
         let Change { server, before, after, .. } = servers.change(number)?;
         let (term, (last_term, index)) = (after.current_term(), log_end(after)?);
@@ -64,7 +68,7 @@ fn compared(server: Address, (own, theirs): ((u64, u64), (u64, u64))) -> String 
     )
 }
 
-pub(super) fn vote_is_up_to_date(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn vote_is_up_to_date(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, before, .. }, sender, candidate) = vote(servers, number)?;
     let ends = Some((log_end(before)?, log_end(candidate)?)).filter(|(own, theirs)| theirs < own)?;
     let reason = format!(
@@ -76,7 +80,7 @@ pub(super) fn vote_is_up_to_date(servers: &Servers<'_, '_>, number: usize) -> Op
 }
 
 /// Only a request that brings a new term is judged: in its present term, a server may know a leader.
-pub(super) fn vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn vote_is_given(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
     let (start, term) = (servers.change(sender.number)?, after.current_term());
     let is_request = start.after.role() == Role::Candidate
@@ -101,7 +105,10 @@ pub(super) fn vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<
 }
 
 /// The step and the votes that have reached the server, if the step makes it leader without a majority.
-fn usurpation<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, BTreeSet<Address>)> {
+fn usurpation<'a>(
+    servers: &Servers<'_, 'a, impl Server>,
+    number: usize,
+) -> Option<(Change<'a>, BTreeSet<Address>)> {
     let change = servers
         .change(number)
         .filter(|c| c.after.role() == Role::Leader && c.before.role() != Role::Leader)?;
@@ -119,7 +126,7 @@ fn usurpation<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a
 }
 
 /// Blames the first step in which a leader without a majority counted something that was no vote.
-pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn counts_only_votes(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, votes) = usurpation(servers, number)?;
     let (path, term) = (servers.path, after.current_term());
     let stands = |at: usize| {
@@ -163,7 +170,7 @@ pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Opt
     })
 }
 
-pub(super) fn leader_was_elected(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn leader_was_elected(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, before, after, .. }, votes) = usurpation(servers, number)?;
     let configuration = servers.configuration(before);
     let section = if configuration == servers.bootstrap { "§5.2" } else { "§6" };

@@ -3,6 +3,7 @@
 use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::{Change, Servers, is_voter, names};
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::configuration::Configuration;
@@ -13,7 +14,10 @@ use crate::predicates::quorum::configurations;
 type Placed<'c> = (u64, &'c Configuration);
 
 /// The step of a leader that appends a configuration, the previous configuration, and the new one.
-fn appended<'s>(servers: &'s Servers<'_, '_>, number: usize) -> Option<(Change<'s>, Placed<'s>, Placed<'s>)> {
+fn appended<'s>(
+    servers: &'s Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<(Change<'s>, Placed<'s>, Placed<'s>)> {
     let change = servers.change(number)?;
     let Change { before, after, .. } = change;
     let led = before.role() == Role::Leader && before.current_term() == after.current_term();
@@ -23,7 +27,7 @@ fn appended<'s>(servers: &'s Servers<'_, '_>, number: usize) -> Option<(Change<'
     (led || after.role() == Role::Leader).then_some((change, old, new))
 }
 
-pub(super) fn one_change_at_a_time(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn one_change_at_a_time(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, (index, _), (_, new)) = appended(servers, number)?;
     let reason = format!(
         "{server} appended the configuration {new} too early: its commit index has not reached the previous configuration, at index {index} (§6)"
@@ -31,7 +35,7 @@ pub(super) fn one_change_at_a_time(servers: &Servers<'_, '_>, number: usize) -> 
     (index > after.commit_index()).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn learners_stay(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn learners_stay(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, .. }, (_, old), (_, new)) = appended(servers, number)?;
     let lost = &(&old.learners | &old.learners_next) - &new.members();
     let reason = format!(
@@ -41,7 +45,7 @@ pub(super) fn learners_stay(servers: &Servers<'_, '_>, number: usize) -> Option<
     ((old.is_joint() || new.is_joint()) && !lost.is_empty()).then(|| Breach::at(number, reason))
 }
 
-pub(super) fn leader_leaves_last(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn leader_leaves_last(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, after, .. }, _, (index, new)) = appended(servers, number)?;
     // A timer may also show that too few servers answer.
     let is_early = matches!(servers.path.event(number), Event::Deliver(_))
@@ -51,7 +55,7 @@ pub(super) fn leader_leaves_last(servers: &Servers<'_, '_>, number: usize) -> Op
     is_early.then(|| Breach::at(number, format!("{server} stepped down before {new} was committed (§6)")))
 }
 
-pub(super) fn answers_are_committed(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn answers_are_committed(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (reply, replied) = servers.path.received(number).filter(|(_, replied)| *replied > 0)?;
     let worker = |number: usize| servers.path.after(number).worker(reply.to);
     let (done, admin) = (worker(number - 1)?.result_count(), worker(number)?);

@@ -7,12 +7,16 @@ use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
 use super::elections::false_request;
+use super::probe::Server;
 use super::{Change, Sender, Servers, is_campaigning, is_voter, log_end, values};
 use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::{is_quorum, shortfall};
 
-pub(super) fn candidates_vote_for_themselves(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn candidates_vote_for_themselves(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let term = after.current_term();
     // A candidate that a message carries into another term has not started an election.
@@ -30,7 +34,7 @@ pub(super) fn candidates_vote_for_themselves(servers: &Servers<'_, '_>, number: 
     Some(Breach::at(number, reason))
 }
 
-pub(super) fn pre_vote_comes_first(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn pre_vote_comes_first(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let is_skipped = (before.role(), after.role()) == (Role::Follower, Role::Candidate)
         && servers.path.received(number).is_none()
@@ -42,7 +46,7 @@ pub(super) fn pre_vote_comes_first(servers: &Servers<'_, '_>, number: usize) -> 
 }
 
 /// The step and its message, if a message from another server starts an election.
-fn prompted<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>)> {
+fn prompted<'a>(servers: &Servers<'_, 'a, impl Server>, number: usize) -> Option<(Change<'a>, Sender<'a>)> {
     let change = servers.change(number)?;
     let Change { before, after, .. } = change;
     let starts = after.role() == Role::Candidate && after.current_term() > before.current_term();
@@ -50,14 +54,14 @@ fn prompted<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>,
 }
 
 /// The sender as a leader, which it may have ceased to be in the step that sent the message.
-fn leading<'a>(servers: &Servers<'_, 'a>, sender: &Sender<'a>) -> Option<&'a dyn Inspect> {
+fn leading<'a>(servers: &Servers<'_, 'a, impl Server>, sender: &Sender<'a>) -> Option<&'a dyn Inspect> {
     let before = servers.at(sender.number.checked_sub(1)?, sender.address);
     sender.state.into_iter().chain(before).find(|state| state.role() == Role::Leader)
 }
 
 /// The pre-candidate as it was when it asked, if the message answers its question for the next term.
 fn question<'a>(
-    servers: &Servers<'_, 'a>,
+    servers: &Servers<'_, 'a, impl Server>,
     change: &Change<'a>,
     answer: &Sender<'a>,
 ) -> Option<&'a dyn Inspect> {
@@ -66,7 +70,7 @@ fn question<'a>(
         .then_some(asker)
 }
 
-pub(super) fn election_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn election_has_cause(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (Change { server, before, .. }, sender) = prompted(servers, number)?;
     let (term, from, state) = (before.current_term(), sender.address, sender.state?);
     let reason = match leading(servers, &sender) {
@@ -82,7 +86,7 @@ pub(super) fn election_has_cause(servers: &Servers<'_, '_>, number: usize) -> Op
     Some(Breach::at(number, format!("{server}, in term {term}, started an election on a message, {reason}")))
 }
 
-pub(super) fn successor_has_the_log(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn successor_has_the_log(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (change, sender) = prompted(servers, number)?;
     let Change { server, before, after, .. } = change;
     // A leader that leaves the group may ask any voter.
@@ -102,7 +106,11 @@ pub(super) fn successor_has_the_log(servers: &Servers<'_, '_>, number: usize) ->
 const IS_AHEAD: &str = "its own log is more up to date";
 
 /// The reason for which a server had to refuse a pre-vote.
-fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect) -> Option<&'static str> {
+fn objection(
+    servers: &Servers<'_, '_, impl Server>,
+    answer: &Sender<'_>,
+    asker: &dyn Inspect,
+) -> Option<&'static str> {
     let (path, voter) = (servers.path, answer.state?);
     let term = voter.current_term();
     let is_quiet = |at: &usize| {
@@ -121,7 +129,7 @@ fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect
 
 /// Blames a pre-candidate that refuses a pre-vote without a reason. A design may break a tie in that way, so only a refusal that was
 /// mutual, or of a better log, is judged.
-pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let request = refused_without_reason(servers, number)?;
     let Change { server, before, .. } = servers.change(number)?;
     let asker = request.address;
@@ -145,12 +153,12 @@ pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Opt
 }
 
 /// Only the answer can tell a pre-candidate of a later term. Another pre-candidate hears from no leader, so it may not be silent.
-pub(super) fn pre_vote_is_answered(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn pre_vote_is_answered(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let request = servers.sender(number).filter(|request| servers.path.received(request.number).is_none())?;
     let asker = request.state.filter(|asker| asker.role() == Role::PreCandidate)?;
     let server = request.envelope.to;
     let view = servers.path.after(number - 1);
-    let voter = (servers.look)(view, server).filter(|voter| voter.role() == Role::PreCandidate)?;
+    let voter = servers.look(view, server).filter(|voter| voter.role() == Role::PreCandidate)?;
 
     // With leases, a wait may stand for a promise to the last leader.
     let must_answer = voter.current_term() > asker.current_term()
@@ -165,7 +173,7 @@ pub(super) fn pre_vote_is_answered(servers: &Servers<'_, '_>, number: usize) -> 
 }
 
 /// Blames the message of a leader if a path ends with an election right after it. A message that sets a timer may have reset the timeout.
-pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn leader_postpones(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } =
         servers.change(number).filter(|_| number == servers.path.last())?;
     let times_out = matches!(servers.path.event(number), Event::Fire { timer, .. } if !timer.is_choice())
@@ -174,7 +182,7 @@ pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Opti
     let sender =
         servers.sender(heard).filter(|_| servers.leader_term(heard) == Some(before.current_term()))?;
 
-    let mut copy = (servers.look)(servers.path.after(heard - 1), server)?.copy();
+    let mut copy = servers.look(servers.path.after(heard - 1), server)?.copy();
     let (receivers, timers) = copy.handle(server, Some(sender.address), &sender.envelope.message)?;
     let reason = format!(
         "this message from its leader {} did not postpone the election of {server} (§5.2)",
@@ -184,7 +192,10 @@ pub(super) fn leader_postpones(servers: &Servers<'_, '_>, number: usize) -> Opti
 }
 
 /// Blames a leader's message that adds an election timer, if an earlier one starts an election anyway.
-pub(super) fn old_timers_are_ignored(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn old_timers_are_ignored(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let path = servers.path;
     let Event::Fire { timer, .. } = path.event(number) else { return None };
     let Change { server, before, after, .. } = servers.change(number)?;
@@ -204,12 +215,11 @@ pub(super) fn old_timers_are_ignored(servers: &Servers<'_, '_>, number: usize) -
 }
 
 /// The request of an event, if one pre-candidate refuses it to another of its term whose log is not behind.
-fn refused_without_reason<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Sender<'a>> {
+fn refused_without_reason<'a>(servers: &Servers<'_, 'a, impl Server>, number: usize) -> Option<Sender<'a>> {
     let request = servers.sender(number)?;
     let asker = request.state.filter(|asker| asker.role() == Role::PreCandidate)?;
     let view = servers.path.after(number - 1);
-    let voter =
-        (servers.look)(view, request.envelope.to).filter(|voter| voter.role() == Role::PreCandidate)?;
+    let voter = servers.look(view, request.envelope.to).filter(|voter| voter.role() == Role::PreCandidate)?;
 
     // With leases, a wait may stand for a promise to the last leader.
     let must_grant = voter.current_term() == asker.current_term()
@@ -220,7 +230,7 @@ fn refused_without_reason<'a>(servers: &Servers<'_, 'a>, number: usize) -> Optio
     (must_grant && values::grants(&voter.reply(request.envelope)?) == Some(false)).then_some(request)
 }
 
-pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let (change, last) = prompted(servers, number).filter(|(c, _)| c.before.role() == Role::PreCandidate)?;
     let Change { server, before, .. } = change;
     if leading(servers, &last).is_some() && question(servers, &change, &last).is_none() {

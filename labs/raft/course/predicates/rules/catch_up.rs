@@ -4,12 +4,13 @@ use framework::Address;
 use framework::testing::predicate::Breach;
 
 use super::dialogue::{Dialogue, End, owed};
+use super::probe::Server;
 use super::{Servers, is_voter, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{has_entry, term_at};
 
 /// Blames the leader's step on a reply of a follower that will never get its next entry.
-pub(super) fn logs_are_repaired(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn logs_are_repaired(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let reply = servers.sender(number).filter(|_| servers.has_clients())?;
     let (leader, follower) = (reply.envelope.to, reply.address);
     let (leading, following) = in_one_term(servers, number, leader, follower)?;
@@ -40,7 +41,7 @@ pub(super) fn logs_are_repaired(servers: &Servers<'_, '_>, number: usize) -> Opt
 }
 
 /// Blames a follower's step on a message of its leader, if it has the whole log and will never know how much is committed.
-pub(super) fn commits_are_learned(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn commits_are_learned(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let request = servers.sender(number).filter(|_| servers.has_clients())?;
     let (leader, follower) = (request.address, request.envelope.to);
     let (leading, following) = in_one_term(servers, number, leader, follower)?;
@@ -60,7 +61,7 @@ pub(super) fn commits_are_learned(servers: &Servers<'_, '_>, number: usize) -> O
 
 /// A leader and a follower after an event, if they are that in one term and one group.
 fn in_one_term<'a>(
-    servers: &Servers<'_, 'a>,
+    servers: &Servers<'_, 'a, impl Server>,
     number: usize,
     leader: Address,
     follower: Address,
@@ -73,7 +74,7 @@ fn in_one_term<'a>(
 
 /// Whether the follower is `done` neither in the rest of the path, nor by talking to the leader after an event.
 fn never(
-    servers: &Servers<'_, '_>,
+    servers: &Servers<'_, '_, impl Server>,
     number: usize,
     [leader, follower]: [Address; 2],
     done: &dyn Fn(&dyn Inspect) -> bool,
@@ -84,7 +85,7 @@ fn never(
 
     let view = servers.path.after(number);
     let pair: Vec<_> =
-        [leader, follower].into_iter().filter_map(|it| Some((it, (servers.look)(view, it)?))).collect();
+        [leader, follower].into_iter().filter_map(|it| Some((it, servers.look(view, it)?))).collect();
     let end =
         Dialogue::run(view, &pair, servers.sent(number), &|server, copy| server == follower && done(copy));
     matches!(end, Some(End::Stuck | End::Busy))

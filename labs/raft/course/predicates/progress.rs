@@ -16,6 +16,7 @@ const STABLE: Duration = Duration::from_secs(2);
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance for part 2: a connected majority elects a leader, and all of it is in that leader's term.
+    #[inline(never)]
     pub fn election_guidance(&self) -> Guidance {
         let members = self.bootstrap.clone();
         let healing = Healing::new("a connected majority follows one leader")
@@ -34,12 +35,14 @@ impl<N: Node + Inspect> Group<N> {
 
     /// Returns the guidance for later parts. A connected majority also answers clients and finishes a membership change, and
     /// every connected member applies what the leader has committed.
+    #[inline(never)]
     pub fn guidance(&self) -> Guidance {
         self.observing().with_healing(self.healing()).abstracting(describe_shape::<N>)
     }
 
     /// Returns the same for a group with check-quorum whose members stay. A leader that a majority answers also stays, whatever
     /// the other servers send. (Part 7)
+    #[inline(never)]
     pub fn stable_guidance(&self) -> Guidance {
         let is_alone = self.servers.len() == 1;
         let healing = self.healing().then_stable("the leader", STABLE, move |view, connected| {

@@ -8,13 +8,15 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
-    AnyNode, Bound, CommandParser, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate,
-    Scenario, Summary, System, Tracker,
+    AnyNode, Bound, CommandParser, Erased, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome,
+    Predicate, Scenario, Summary, System, Tracker, client_instances, server_instances,
 };
 
 use self::changes::Changes;
-use crate::admin::AdminParser;
-use crate::design::{Handout, Reconfigurable, add_servers};
+use crate::admin::{AdminClient, AdminParser};
+use crate::client::RaftClient;
+use crate::design::erased::ErasedDesign;
+use crate::design::{Design, Handout, Reconfigurable, add_servers};
 use crate::inspect::{Inspect, Role};
 use crate::lease_server::{LeaseMessage, LeaseServer};
 use crate::leased::{CLOCK_DRIFT, Leased};
@@ -37,6 +39,15 @@ use crate::server::RaftServer;
 pub struct Raft;
 
 impl Raft {
+    /// Mentions the instances that depend on the solution's types, so that they are compiled with it. Nothing calls this.
+    #[doc(hidden)]
+    #[inline(never)]
+    pub fn instances() {
+        server_instances::<ErasedDesign<Handout>>();
+        client_instances::<RaftClient>();
+        client_instances::<AdminClient>();
+    }
+
     /// Builds the system that the options describe from the nodes of any design.
     #[doc(hidden)]
     pub fn scenario_of<D: Reconfigurable + Default>(
@@ -198,14 +209,15 @@ impl Lab for Raft {
         Some(responses_linearizable(said))
     }
 
-    // Inline methods are compiled with the driver that calls them, so the suites of other parts do not wait for part 9's instances.
+    // Inline methods are compiled with the program that calls them. In this crate, the properties would share units of compilation with
+    // the solution, and be compiled again with it.
     #[inline]
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         if has_leases(options) == Ok(true) {
-            return lease_guidance::<Leased>(&Group::of(system).with_members(members));
+            return lease_guidance::<ErasedDesign<Leased>>(&Group::of(system).with_members(members));
         }
-        guidance(&Group::of(system).with_members(members), options, system)
+        guidance::<ErasedDesign<Handout>>(&Group::of(system).with_members(members), options, system)
     }
 
     fn vary(
@@ -221,25 +233,23 @@ impl Lab for Raft {
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         if has_leases(options) == Ok(true) {
-            return lease_rules::<Leased>(&Group::of(system).with_members(members));
+            return lease_rules::<ErasedDesign<Leased>>(&Group::of(system).with_members(members));
         }
-        rules(&Group::of(system).with_members(members))
+        Group::<Erased<ErasedDesign<Handout>>>::of(system).with_members(members).rules()
     }
 
     #[inline]
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
         if !has_leases(options)? {
-            return plain_scenario(options);
+            return scenario(&ErasedDesign(Handout), options);
         }
-        let mut scenario = scenario(&Leased, options)?;
+        let mut scenario = scenario(&ErasedDesign(Leased), options)?;
         scenario.system.set_drift(CLOCK_DRIFT);
         Ok(scenario)
     }
 }
 
-// The next three are neither generic nor inline, so that the driver and all suites share their instances.
-
-fn guidance(group: &Group<RaftServer>, options: &LabOptions, system: &System) -> Guidance {
+fn guidance<D: Design>(group: &Group<D::Server>, options: &LabOptions, system: &System) -> Guidance {
     let has_clients = group.addresses().count() < system.len();
     let admin = options.own.get("admin").map_or("", String::as_str);
     // Later parts can be solved without part 7.
@@ -249,14 +259,6 @@ fn guidance(group: &Group<RaftServer>, options: &LabOptions, system: &System) ->
         (true, false) => group.guidance(),
         (false, _) => group.election_guidance(),
     }
-}
-
-fn rules(group: &Group<RaftServer>) -> Vec<Rule> {
-    group.rules()
-}
-
-fn plain_scenario(options: &LabOptions) -> Result<Scenario, String> {
-    scenario(&Handout, options)
 }
 
 /// Returns whether the servers are those of part 9. Traces and clusters that were stored before that part lack its option.

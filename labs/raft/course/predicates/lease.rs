@@ -1,9 +1,10 @@
 //! Leases, recognized by their effect, since tests know no field of a solution: a copy of the leader is given a read. (Part 9)
 
-use clientserver::KvCommand;
-use framework::testing::predicate::{Breach, Execution, Rule, with_first_options};
-use framework::testing::{Effect, Guidance, Outcome, Predicate, Step, StepPredicate};
-use framework::{Address, Client, Context, Node};
+use clientserver::{KvCommand, KvResponse};
+use framework::testing::predicate::trial::{ask, deliver};
+use framework::testing::predicate::{Breach, Execution, Rule};
+use framework::testing::{Guidance, Outcome, Predicate, Step, StepPredicate};
+use framework::{Address, Client};
 
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
@@ -16,29 +17,26 @@ pub(super) const READER: Address = Address::named("reader");
 
 /// Returns whether a server leads, and would answer a new read in the handler that receives it.
 pub fn reads_alone<D: Design + Default>(server: Address, node: &D::Server) -> bool {
-    node.role() == Role::Leader && would_answer::<D>(server, node)
+    node.role() == Role::Leader && answer::<D>(server, node).is_some()
 }
 
-fn would_answer<D: Design + Default>(server: Address, node: &D::Server) -> bool {
-    with_first_options(|| {
-        let (mut node, mut client) = (node.clone(), D::default().client(&[server]));
-        let (mut asked, mut answered) = (Context::new(READER), Context::new(server));
-        client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut asked);
-        for request in sent_to(server, asked) {
-            node.on_message(READER, request, &mut answered);
-        }
-        for reply in sent_to(READER, answered) {
-            client.on_message(server, reply, &mut Context::new(READER));
-        }
-        client.response().is_some()
-    })
-}
+/// Returns the response that a new client has once the server has handled its read.
+fn answer<D: Design + Default>(server: Address, node: &D::Server) -> Option<KvResponse> {
+    let asked = ask(&D::default().client(&[server]), READER, &KvCommand::Get { key: "k".to_owned() })?;
 
-fn sent_to<M, T>(receiver: Address, ctx: Context<M, T>) -> impl Iterator<Item = M> {
-    ctx.into_effects().into_iter().filter_map(move |effect| match effect {
-        Effect::Send { to, message } if to == receiver => Some(message),
-        _ => None,
-    })
+    let mut node = node.clone();
+    let mut sent = Vec::new();
+    for request in asked.sent.iter().filter(|request| request.to == server) {
+        let handled = deliver(&node, request)?;
+        node = handled.node;
+        sent.extend(handled.sent);
+    }
+
+    let mut client = asked.node;
+    for reply in sent.iter().filter(|reply| reply.to == READER) {
+        client = deliver(&client, reply)?.node;
+    }
+    client.response()
 }
 
 /// Some leader would answer a read without a round trip.
@@ -79,7 +77,7 @@ pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
         let has_lease = |server| view.timers(server).iter().any(|pending| pending.length.is_lease());
         for (holder, node) in view.nodes::<D::Server>().filter(|(holder, _)| has_lease(*holder)) {
             let ahead = view.nodes::<D::Server>().find(|(_, other)| other.commit_index() > node.last_index());
-            if let Some((server, other)) = ahead.filter(|_| would_answer::<D>(holder, node)) {
+            if let Some((server, other)) = ahead.filter(|_| answer::<D>(holder, node).is_some()) {
                 let reason = format!(
                     "{holder} does not lead, and would answer a read now without entry {}, which {server} knows to be committed",
                     other.commit_index()

@@ -28,9 +28,9 @@ mod transfer;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use framework::testing::predicate::with_first_options;
+use framework::testing::predicate::trial::restart;
 use framework::testing::{System, View};
-use framework::{Address, Context, Durable, Node};
+use framework::{Address, Durable, Node};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, EntryView, Inspect};
@@ -110,7 +110,7 @@ impl<N: Node + Inspect> Group<N> {
         let servers: Arc<[(Address, N)]> = system
             .nodes()
             .filter_map(|(address, node)| {
-                let node: &N = node.as_any().downcast_ref()?;
+                let node: &N = node.of_type()?;
                 Some((address, node.clone()))
             })
             .collect();
@@ -133,11 +133,7 @@ impl<N: Node + Inspect> Group<N> {
     /// such server.
     pub(crate) fn restarted(&self, address: Address, durable: Option<&Durable>) -> Option<N> {
         let (_, made) = self.servers.iter().find(|(member, _)| *member == address)?;
-        with_first_options(|| {
-            let mut node = made.clone();
-            node.recover(durable.cloned(), &mut Context::new(address));
-            Some(node)
-        })
+        Some(restart(made, address, durable))
     }
 
     /// Returns a server as it is, or, if it is down, as it will be after its restart: that server has to keep the promises

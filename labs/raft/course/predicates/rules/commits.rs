@@ -7,6 +7,7 @@ use framework::testing::Event;
 use framework::testing::Value;
 use framework::testing::predicate::Breach;
 
+use super::probe::Server;
 use super::{Change, Sender, Servers, values};
 use crate::configuration::numbers;
 use crate::inspect::{EntryKind, Inspect, Role};
@@ -24,7 +25,7 @@ fn agreement(follower: &dyn Inspect, leader: &Change<'_>) -> u64 {
 }
 
 /// Only for designs that have a field of that name. It may be off by one unless it is seen to count from 0.
-pub(super) fn match_index_is_known(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn match_index_is_known(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
     let Change { server, after, .. } = change;
     if after.last_index() == 0 && !servers.has_clients() {
@@ -89,7 +90,7 @@ struct Unsupported<'a> {
     others: Vec<(usize, Sender<'a>)>,
 }
 
-fn unsupported<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Unsupported<'a>> {
+fn unsupported<'a>(servers: &Servers<'_, 'a, impl Server>, number: usize) -> Option<Unsupported<'a>> {
     let change = servers.change(number)?;
     let Change { server, before, after, .. } = change;
     let term = before.current_term();
@@ -134,7 +135,7 @@ fn unsupported<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Unsupport
     })
 }
 
-pub(super) fn counts_own_term(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn counts_own_term(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Unsupported { change, index, others, .. } = unsupported(servers, number)?;
     let term = change.before.current_term();
     others.into_iter().find_map(|(at, sender)| {
@@ -149,7 +150,10 @@ pub(super) fn counts_own_term(servers: &Servers<'_, '_>, number: usize) -> Optio
 }
 
 /// A follower whose log was long enough, but held another entry, is the likelier culprit than the leader's count.
-pub(super) fn acknowledges_what_it_has(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn acknowledges_what_it_has(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let Unsupported { change, index, others, .. } = unsupported(servers, number)?;
     others.into_iter().rev().find_map(|(_, sender)| {
         let entry = sender.state?.entry(index)?;
@@ -163,7 +167,7 @@ pub(super) fn acknowledges_what_it_has(servers: &Servers<'_, '_>, number: usize)
     })
 }
 
-pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn commit_has_majority(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let commit = unsupported(servers, number)?;
     if let Some(breach) = false_belief(servers, &commit) {
         return Some(breach);
@@ -184,7 +188,7 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
 /// If a commit has a majority by the leader's `matchIndex`, the count is right: the step since which one of those indexes is too high.
 ///
 /// A design may keep each index plus one, and miscount. That shows when a reply sets an index to one more than its sender has.
-fn false_belief(servers: &Servers<'_, '_>, commit: &Unsupported<'_>) -> Option<Breach> {
+fn false_belief(servers: &Servers<'_, '_, impl Server>, commit: &Unsupported<'_>) -> Option<Breach> {
     let Unsupported { change: Change { number, server, .. }, index, holders, judged, .. } = commit;
     let belief = |at: usize, follower: Address| {
         values::match_index(&servers.path.after(at).any_node(*server)?.value(), follower)
@@ -217,7 +221,10 @@ fn false_belief(servers: &Servers<'_, '_>, commit: &Unsupported<'_>) -> Option<B
 }
 
 /// A server that is the only voter may commit its own log as soon as it is back.
-pub(super) fn restart_commits_nothing(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn restart_commits_nothing(
+    servers: &Servers<'_, '_, impl Server>,
+    number: usize,
+) -> Option<Breach> {
     let Event::Restart { node: server, .. } = *servers.path.event(number) else { return None };
     let after = servers.at(number, server)?;
     let index = after.commit_index();
@@ -233,7 +240,7 @@ pub(super) fn restart_commits_nothing(servers: &Servers<'_, '_>, number: usize) 
 }
 
 /// Only a leader decides that an entry is committed; others learn it.
-pub(super) fn follower_commits(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+pub(super) fn follower_commits(servers: &Servers<'_, '_, impl Server>, number: usize) -> Option<Breach> {
     let Change { server, before, after, .. } = servers.change(number)?;
     let index = after.commit_index();
     let led = before.role() == Role::Leader && before.current_term() == after.current_term();
@@ -276,7 +283,7 @@ pub(super) fn follower_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
 }
 
 /// If the message announces more than its leader had committed: the first message that does.
-fn false_commit(servers: &Servers<'_, '_>, sender: &Sender<'_>) -> Option<Breach> {
+fn false_commit(servers: &Servers<'_, '_, impl Server>, sender: &Sender<'_>) -> Option<Breach> {
     let misstates = |number: usize| {
         let Change { server, after, .. } =
             servers.change(number).filter(|c| c.after.role() == Role::Leader)?;

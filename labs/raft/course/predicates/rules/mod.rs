@@ -21,6 +21,8 @@ mod terms;
 mod unwritten;
 mod values;
 
+use std::marker::PhantomData;
+
 use framework::sorted::SortedSet;
 use framework::testing::predicate::{Breach, Execution, Rule};
 use framework::testing::{Envelope, Payload, Value, View};
@@ -33,10 +35,11 @@ use kinds::Kind::{Campaign, Delay, Duty, Safety};
 use kinds::Layer::{Commit, Disk, Election, Log, Reply, Restriction, Store};
 use probe::Server;
 
-/// A path, whose servers are seen through [`Inspect`] alone: the rules are compiled once for all designs.
-struct Servers<'p, 'a> {
+/// A path, whose servers have the type `S`. The rules see them through [`Inspect`] alone. They are generic only so that they are compiled
+/// with the suites, and not with the solution.
+struct Servers<'p, 'a, S> {
     path: &'p Execution<'a>,
-    look: for<'v> fn(&View<'v>, Address) -> Option<&'v dyn Server>,
+    server_type: PhantomData<S>,
     addresses: &'p [Address],
     bootstrap: &'p Configuration,
 }
@@ -66,10 +69,15 @@ impl Sender<'_> {
     }
 }
 
-impl<'a> Servers<'_, 'a> {
+impl<'a, S: Server> Servers<'_, 'a, S> {
+    /// A server in a state, if it is up.
+    fn look<'v>(&self, view: &View<'v>, server: Address) -> Option<&'v dyn Server> {
+        Some(S::in_view(view, server)?)
+    }
+
     /// A server after an event, if it is up.
     fn at(&self, number: usize, server: Address) -> Option<&'a dyn Inspect> {
-        Some((self.look)(self.path.after(number), server)?)
+        Some(self.look(self.path.after(number), server)?)
     }
 
     /// Whether the system has clients. Without any, it may be one of part 2, whose solutions need not have working logs.
@@ -153,7 +161,7 @@ impl<'a> Servers<'_, 'a> {
 
     /// The same, if the event has changed a server. Most events of a run do not, and bytes are cheaper than fields.
     fn new_fields(&self, number: usize) -> Option<Value> {
-        let bytes = |at: usize| (self.look)(self.path.after(at), self.path.event(number).node())?.bytes();
+        let bytes = |at: usize| self.look(self.path.after(at), self.path.event(number).node())?.bytes();
         (bytes(number - 1) != bytes(number)).then(|| self.fields(number))?
     }
 
@@ -164,14 +172,14 @@ impl<'a> Servers<'_, 'a> {
         // A leader also answers candidates.
         let asker = self.sender(sender.number).filter(|asker| asker.address == sender.envelope.to);
         let answers = asker.is_some_and(|asker| asker.state.is_none_or(|state| is_campaigning(state.role())));
-        let new = (self.look)(self.path.after(0), sender.envelope.to).filter(|_| !answers)?;
+        let new = self.look(self.path.after(0), sender.envelope.to).filter(|_| !answers)?;
         (probe::term_after(new, sender.envelope)? == term).then_some(term)
     }
 
     /// A timer that an event's message makes its server set, if the server has started with the same one.
     fn restarted_timer(&self, number: usize) -> Option<Payload> {
         let (envelope, _) = self.path.received(number)?;
-        let mut copy = (self.look)(self.path.after(number - 1), envelope.to)?.copy();
+        let mut copy = self.look(self.path.after(number - 1), envelope.to)?.copy();
         let (_, set) = copy.handle(envelope.to, Some(envelope.from), &envelope.message)?;
         let first = self.path.after(0).timers(envelope.to);
         let mut set = set.into_iter().filter(|set| !set.length.is_cancel()).map(|set| set.timer);
@@ -191,8 +199,7 @@ impl<'a> Servers<'_, 'a> {
         done: &dyn Fn(&dyn Server, &[Address]) -> bool,
     ) -> bool {
         let (view, own) = (self.path.after(number), self.path.event(number).node());
-        (self.look)(view, own)
-            .is_some_and(|server| probe::never((own, server), view.timers(own), echoes, done))
+        self.look(view, own).is_some_and(|server| probe::never((own, server), view.timers(own), echoes, done))
             && !view.any_envelope(|sent| (sent.from, sent.to) == (own, own))
     }
 
@@ -227,18 +234,15 @@ fn names(servers: impl IntoIterator<Item = Address>) -> String {
     if names.is_empty() { "no server".to_owned() } else { names.join(", ") }
 }
 
-fn look<'v, N: Node + Inspect>(view: &View<'v>, server: Address) -> Option<&'v dyn Server> {
-    Some(view.node::<N>(server)?)
-}
-
 impl<N: Node + Inspect> Group<N> {
     /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
+    #[inline(never)]
     pub fn rules(&self) -> Vec<Rule> {
-        let rule = |name: &str, check: fn(&Servers<'_, '_>, usize) -> Option<Breach>| {
+        let rule = |name: &str, check: fn(&Servers<'_, '_, N>, usize) -> Option<Breach>| {
             let (addresses, bootstrap): (Vec<_>, _) = (self.addresses().collect(), self.bootstrap.clone());
             Rule::new(name, move |path, number| {
                 check(
-                    &Servers { path, look: look::<N>, addresses: &addresses, bootstrap: &bootstrap },
+                    &Servers { path, server_type: PhantomData, addresses: &addresses, bootstrap: &bootstrap },
                     number,
                 )
             })

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, VecDeque};
 
 use clientserver::KvCommand;
 use framework::sorted::SortedMap;
-use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Outcome, Predicate, View};
-use framework::{Address, Client, Context};
+use framework::testing::predicate::trial::{Handled, ask, deliver};
+use framework::testing::{Outcome, Predicate, View};
+use framework::{Address, Client};
 
 use crate::configuration::{Configuration, numbers};
 use crate::design::Design;
@@ -14,7 +14,6 @@ use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::lease::READER;
 use crate::predicates::quorum::{is_quorum, shortfall};
-use crate::predicates::transfer::handled;
 
 /// The number of messages after which a read is taken to get no answer.
 const MESSAGES_MAX: usize = 30;
@@ -78,40 +77,31 @@ fn answers<D: Design>(
     client: &D::Client,
     servers: &SortedMap<Address, &D::Server>,
 ) -> Option<Address> {
-    let (mut client, asked) = with_first_options(|| {
-        let (mut client, mut ctx) = (client.clone(), Context::new(reader));
-        client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut ctx);
-        (client, ctx)
-    });
+    let asked = ask(client, reader, &KvCommand::Get { key: "k".to_owned() })?;
+    let mut client = asked.node;
     let has_majority = |node: &D::Server| {
         is_quorum(group.latest_configuration(node), |server| servers.contains_key(&server))
     };
     let mut changed: SortedMap<Address, D::Server> = SortedMap::new();
-    let mut in_flight: VecDeque<_> = sent(reader, asked).collect();
+    let mut in_flight = VecDeque::from(asked.sent);
     for _ in 0..MESSAGES_MAX {
-        let (from, to, message) = in_flight.pop_front()?;
+        let envelope = in_flight.pop_front()?;
+        let to = envelope.to;
         if to == reader {
-            (client, _) = handled(&client, (from, to), message);
+            client = deliver(&client, &envelope)?.node;
             if client.response().is_some() {
-                return Some(from);
+                return Some(envelope.from);
             }
         } else if let Some(node) = changed.get(&to).or(servers.get(&to).copied()) {
-            let (after, ctx) = handled(node, (from, to), message);
+            let Handled { node: after, sent, .. } = deliver(node, &envelope)?;
             if [node, &after].iter().any(|it| it.role() == Role::Leader)
                 && [node, &after].into_iter().any(has_majority)
             {
                 return None;
             }
             changed.insert(to, after);
-            in_flight.extend(sent(to, ctx));
+            in_flight.extend(sent);
         }
     }
     None
-}
-
-fn sent<M, T>(from: Address, ctx: Context<M, T>) -> impl Iterator<Item = (Address, Address, M)> {
-    ctx.into_effects().into_iter().filter_map(move |effect| match effect {
-        Effect::Send { to, message } => Some((from, to, message)),
-        _ => None,
-    })
 }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Envelope, Payload, PendingTimer, Value, encode};
-use framework::{Address, Context, Node};
+use framework::testing::predicate::trial::{deliver, fire};
+use framework::testing::{AnyNode, Envelope, Payload, PendingTimer, Value, View};
+use framework::{Address, Node};
 
 use crate::inspect::Inspect;
 
@@ -15,7 +15,11 @@ const TIMEOUTS_MAX: usize = 200;
 type Effects = (Vec<Address>, Vec<PendingTimer>);
 
 /// A server of any design.
-pub(super) trait Server: Inspect {
+pub(super) trait Server: Inspect + 'static {
+    fn in_view<'v>(view: &View<'v>, server: Address) -> Option<&'v Self>
+    where
+        Self: Sized;
+
     fn copy(&self) -> Box<dyn Server>;
 
     fn fields(&self) -> Value;
@@ -41,16 +45,22 @@ pub(super) trait Server: Inspect {
 }
 
 impl<N: Node + Inspect> Server for N {
+    fn in_view<'v>(view: &View<'v>, server: Address) -> Option<&'v Self> {
+        view.node(server)
+    }
+
     fn copy(&self) -> Box<dyn Server> {
         Box::new(self.clone())
     }
 
     fn fields(&self) -> Value {
-        Value::of(self)
+        AnyNode::value(self)
     }
 
     fn bytes(&self) -> Option<Vec<u8>> {
-        encode(self).ok()
+        let mut bytes = Vec::new();
+        self.encode_into(&mut bytes).ok()?;
+        Some(bytes)
     }
 
     fn step(
@@ -59,41 +69,18 @@ impl<N: Node + Inspect> Server for N {
         from: Option<Address>,
         input: &Payload,
     ) -> Option<(Vec<Envelope>, Vec<PendingTimer>)> {
-        let (node, ctx) = with_first_options(|| {
-            let (mut node, mut ctx) = (self.clone(), Context::new(own));
-            match from {
-                Some(from) => node.on_message(from, input.to().ok()?, &mut ctx),
-                None => node.on_timer(input.get::<N::Timer>()?.clone(), &mut ctx),
-            }
-            Some((node, ctx))
-        })?;
-        *self = node;
-        let mut sent = Vec::new();
-        let mut timers = Vec::new();
-        for effect in ctx.into_effects() {
-            match effect {
-                Effect::Send { to, message } => {
-                    sent.push(Envelope { from: own, to, message: Payload::new(message).ok()? })
-                }
-                Effect::SetTimer { timer, length } => {
-                    timers.push(PendingTimer { timer: Payload::new(timer).ok()?, length });
-                }
-                Effect::Persist(_) => {}
-            }
-        }
-        Some((sent, timers))
+        let handled = match from {
+            Some(from) => deliver(self, &Envelope { from, to: own, message: input.clone() })?,
+            None => fire(self, own, input)?,
+        };
+        *self = handled.node;
+        let have_bytes = handled.sent.iter().all(|sent| sent.message.encoded().is_ok());
+        have_bytes.then_some((handled.sent, handled.timers))
     }
 
     fn reply(&self, request: &Envelope) -> Option<Value> {
-        let ctx = with_first_options(|| {
-            let mut ctx = Context::new(request.to);
-            self.clone().on_message(request.from, request.message.to().ok()?, &mut ctx);
-            Some(ctx)
-        })?;
-        ctx.into_effects().into_iter().find_map(|effect| match effect {
-            Effect::Send { to, message } if to == request.from => Some(Value::of(&message)),
-            _ => None,
-        })
+        let reply = deliver(self, request)?.sent.into_iter().find(|sent| sent.to == request.from)?;
+        Some(reply.message.value())
     }
 }
 
