@@ -323,7 +323,25 @@ mod tests {
     }
 
     #[test]
-    fn students_test_the_labs_on_every_push() {
+    fn no_check_of_a_new_handout_compiles_lab_3_over_another_store() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let handout = build(root, &Selection::default()).unwrap();
+        let built_on = |tree: &Tree| {
+            let choices = tree.0.iter().filter_map(|(path, file)| Choice::of(path, &file.bytes));
+            Vec::from_iter(choices.map(|choice| choice.current().to_owned()))
+        };
+        assert_eq!(built_on(&handout.tree), ["ideal", "ideal"]);
+        assert_eq!(built_on(&crate::reference::solved(&handout).unwrap()), ["raft", "raft"]);
+
+        let workspace = manifest::parse(&handout.tree, "Cargo.toml").unwrap();
+        assert!(!workspace["workspace"]["default-members"].to_string().contains("labs/etcd/raft"));
+        // The editor would otherwise read a student's Raft as part of that package.
+        let etcd = manifest::parse(&handout.tree, "labs/etcd/raft/Cargo.toml").unwrap();
+        assert!(etcd["dev-dependencies"].get("raft").is_some());
+    }
+
+    #[test]
+    fn the_students_workflow_tests_the_labs() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
         let handout = build(root, &Selection::default()).unwrap().tree;
         let workflow = handout.text(".github/workflows/labs.yml").unwrap();

@@ -1,7 +1,7 @@
 //! Compares the result of a suite with the expected one.
 
 use libtest_mimic::Failed;
-use testkit::Judgement;
+use testkit::{Judgement, TestRecord};
 
 use crate::run::Ran;
 
@@ -36,4 +36,30 @@ pub(crate) fn detects(ran: &Ran, detector: &str) -> Result<(), Failed> {
     }
     let found = (test.word(), test.detector.as_deref().unwrap_or_default());
     Err(format!("`{}` ends with {found:?} instead of with `{detector}`", test.test).into())
+}
+
+/// Checks that two runs have equal results and traces, apart from the time that they took.
+pub(crate) fn agree(first: &Ran, second: &Ran) -> Result<(), Failed> {
+    let [own, others] = [first, second].map(untimed);
+    if own != others {
+        let pair = own.iter().zip(&others).find(|(own, other)| own != other);
+        return Err(format!("the results differ: {pair:#?}").into());
+    }
+
+    match first.traces.iter().find(|(name, trace)| second.traces.get(*name) != Some(trace)) {
+        Some((name, _)) => Err(format!("the traces `{name}` differ").into()),
+        None => Ok(()),
+    }
+}
+
+fn untimed(ran: &Ran) -> Vec<TestRecord> {
+    let mut records = ran.records.clone();
+    records.sort_by(|a, b| a.test.cmp(&b.test));
+    for record in &mut records {
+        record.seconds = None;
+        for stage in &mut record.stages {
+            stage.seconds = Default::default();
+        }
+    }
+    records
 }

@@ -44,7 +44,7 @@ use libtest_mimic::{Arguments, Failed, Trial};
 use testkit::{Part, TestRecord};
 
 pub use run::Ran;
-use run::{CASE, Suite};
+use run::{CASE, Suite, TWIN};
 
 /// A suite with a design, and the expected result.
 #[derive(Clone, Copy, Debug)]
@@ -73,6 +73,8 @@ enum Expected {
     Explained(&'static str, &'static str),
     /// The function accepts the result of this test, or of all.
     Judged(Option<&'static str>, Judge),
+    /// This twin of the suite has the same results and traces, in one test or in all.
+    Alike(Option<&'static str>, fn() -> Part),
     /// The page called like the case has the table of the tests.
     Table,
 }
@@ -142,6 +144,16 @@ impl Case {
         Self::new(name, part, Expected::Judged(test, judge))
     }
 
+    /// Two forms of a design, on which one test, or the whole suite, has to give equal results and traces.
+    pub const fn alike(
+        name: &'static str,
+        part: fn() -> Part,
+        twin: fn() -> Part,
+        test: Option<&'static str>,
+    ) -> Self {
+        Self::new(name, part, Expected::Alike(test, twin))
+    }
+
     /// The page of a suite, in the folder of the lab, with a table of its tests.
     pub const fn table(page: &'static str, part: fn() -> Part) -> Self {
         Self::new(page, part, Expected::Table)
@@ -191,6 +203,7 @@ impl Case {
             Expected::Detected(test, detector) => judge::detects(&suite.run(Some(test))?, detector),
             Expected::Explained(test, words) => explains(&suite.run(Some(test))?.records, words),
             Expected::Judged(test, judge) => judge(self.name, &suite.run(test)?),
+            Expected::Alike(test, _) => judge::agree(&suite.run(test)?, &suite.run_twin(test)?),
             Expected::Table => table::compare(self.name, &(self.part)()),
         }
     }
@@ -200,7 +213,11 @@ impl Case {
 pub fn main(cases: &[Case]) -> ExitCode {
     let number = env::var(CASE).ok().and_then(|number| number.parse::<usize>().ok());
     if let Some(case) = number.and_then(|number| cases.get(number)) {
-        return testkit::main((case.part)());
+        let part = match case.expected {
+            Expected::Alike(_, twin) if env::var_os(TWIN).is_some() => twin,
+            _ => case.part,
+        };
+        return testkit::main(part());
     }
     let sample = sample();
     let trials = cases.iter().copied().enumerate().map(|(number, case)| {

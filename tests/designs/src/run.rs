@@ -1,5 +1,6 @@
 //! Runs the suite of a case in a process of its own, which is the same program again.
 
+use std::collections::BTreeMap;
 use std::process::{self, Command};
 use std::{env, fs};
 
@@ -11,6 +12,9 @@ use crate::situations::{self, Met};
 /// The variable with the number of the case that a process runs.
 pub(crate) const CASE: &str = "DESIGNS_CASE";
 
+/// The variable that is set if it runs the case's twin.
+pub(crate) const TWIN: &str = "DESIGNS_TWIN";
+
 /// The result of a suite.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -20,6 +24,8 @@ pub struct Ran {
     /// Its standard output, for a terminal of 100 columns.
     pub printed: String,
     pub(crate) situations: Met,
+    /// The traces of its failures, by the names of their files.
+    pub(crate) traces: BTreeMap<String, String>,
 }
 
 /// The suite of one case.
@@ -32,6 +38,11 @@ impl Suite {
     /// Runs one test, or all.
     pub(crate) fn run(&self, test: Option<&str>) -> Result<Ran, Failed> {
         self.finish(self.command()?.args(test))
+    }
+
+    /// The same with the case's twin.
+    pub(crate) fn run_twin(&self, test: Option<&str>) -> Result<Ran, Failed> {
+        self.finish(self.command()?.args(test).env(TWIN, "1"))
     }
 
     /// Runs the tests with one of these words in their names, or all. They fail if an explaining rule fires.
@@ -57,11 +68,15 @@ impl Suite {
         let records: Vec<TestRecord> =
             results.lines().skip(1).map(serde_json::from_str).collect::<Result<_, _>>()?;
         let situations = situations::read(&out, &records)?;
+        let mut traces = BTreeMap::new();
+        for trace in records.iter().filter_map(|record| record.trace.as_ref()) {
+            traces.insert(trace.clone(), fs::read_to_string(out.join(trace))?);
+        }
         fs::remove_dir_all(&out)?;
 
         if records.is_empty() {
             return Err("no test of the suite ran".into());
         }
-        Ok(Ran { records, printed: String::from_utf8(output.stdout)?, situations })
+        Ok(Ran { records, printed: String::from_utf8(output.stdout)?, situations, traces })
     }
 }

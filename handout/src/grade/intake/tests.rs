@@ -323,6 +323,28 @@ fn files_that_are_not_graded_spoil_nothing() {
 }
 
 #[test]
+fn files_of_the_course_that_an_older_handout_had_in_src_are_not_the_students() {
+    let mut handout = COURSE.handout.clone();
+    for path in ["labs/echo/course/lab/mod.rs", "labs/echo/course/rules/votes.rs"] {
+        handout.course_files.insert(path.to_owned(), String::new());
+    }
+    let course = Course {
+        handout,
+        files: COURSE.files.clone(),
+        graded: COURSE.graded.clone(),
+        needed: COURSE.needed.clone(),
+        optional: [].into(),
+    };
+
+    let old =
+        ["labs/echo/src/lab.rs", "labs/echo/src/rules/votes.rs"].map(|path| file(path, "// The course's."));
+    let dir = folder(&below("ada/", &with(&old)));
+    let intake = find(&[dir.path().to_owned()], &[], None, &course).unwrap();
+    let content = intake.submissions[0].read(&course).unwrap();
+    assert_eq!((Vec::from_iter(content.tree.written), content.notes), (solution(), vec![]));
+}
+
+#[test]
 fn gaps_and_ignored_files_are_reported() {
     let about =
         r#"{"schema":1,"handout":{"version":"2025.9"},"content":"","runs":[{"suite":"echo","earned":41}]}"#;

@@ -115,19 +115,19 @@ fn main() -> ExitCode {
         Case::table("docs/synod.md", synod_suite::part::<paxos::synod::Handout>),
         Case::worthless("idle::members", members_suite::part::<Idle>, 0),
         Case::worthless("lone::members", members_suite::part::<Lone>, 0),
-        Case::situations("situations::paxos", paxos_suite::part::<paxos::Handout>),
-        Case::situations("situations::members", members_suite::part::<paxos::Handout>),
-        Case::table("docs/paxos.md", paxos_suite::part::<paxos::Handout>),
-        Case::table("docs/members.md", members_suite::part::<paxos::Handout>),
+        Case::situations("situations::paxos", paxos_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
+        Case::situations("situations::members", members_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
+        Case::table("docs/paxos.md", paxos_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
+        Case::table("docs/members.md", members_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
     ])
 }
 
 fn paxos_of(design: &str) -> Part {
     Chosen::select(design);
-    paxos_suite::part::<Chosen>()
+    paxos_suite::part::<paxos::ErasedDesign<Chosen>>()
 }
 
 fn members_of(design: &str) -> Part {
     Chosen::select(design);
-    members_suite::part::<Chosen>()
+    members_suite::part::<paxos::ErasedDesign<Chosen>>()
 }

@@ -5,6 +5,7 @@
 mod changes;
 mod confchange;
 mod configurations;
+mod erased;
 mod members;
 mod predicates;
 mod published;
