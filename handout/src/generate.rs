@@ -261,6 +261,7 @@ mod tests {
 
     use super::*;
     use crate::fixture;
+    use crate::labs::Labs;
 
     #[test]
     fn a_handout_has_the_skeleton_and_nothing_else() {
@@ -332,6 +333,9 @@ mod tests {
         };
         assert_eq!(built_on(&handout.tree), ["ideal", "ideal"]);
         assert_eq!(built_on(&crate::reference::solved(&handout).unwrap()), ["raft", "raft"]);
+        let needed =
+            Labs::read(&handout.tree).unwrap().with_prerequisites(&["shardedstore".to_owned()].into());
+        assert!(needed.unwrap().contains("raft"));
 
         let workspace = manifest::parse(&handout.tree, "Cargo.toml").unwrap();
         assert!(!workspace["workspace"]["default-members"].to_string().contains("labs/etcd/raft"));

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail};
-use format::lab_of;
-use toml_edit::Item;
+use format::{Choice, lab_of};
+use toml_edit::{DocumentMut, Item};
 
 use crate::manifest::{self, Suite};
 use crate::markers::{self, Applied};
@@ -24,6 +24,15 @@ pub(crate) struct Package {
     pub(crate) name: String,
     /// The paths that it or its suites compile: other packages, a library elsewhere, and modules in `tests/`.
     needs: Vec<String>,
+}
+
+/// Returns the manifest of a package as graders compile it. In a handout, lab 4's names the stand-in.
+fn as_graded(tree: &Tree, folder: &str) -> Result<DocumentMut> {
+    let path = format!("{folder}/Cargo.toml");
+    match Choice::of(&path, tree.text(&path)?.as_bytes()) {
+        Some(choice) => Ok(choice.as_graded().parse()?),
+        None => manifest::parse(tree, &path),
+    }
 }
 
 impl Labs {
@@ -47,7 +56,7 @@ impl Labs {
             }));
             let code = public_code(tree, &entries);
             let mut needs: Vec<String> = entries.into_iter().map(str::to_owned).collect();
-            needs.extend(manifest::library(&folder, &manifest));
+            needs.extend(manifest::library(&folder, &as_graded(tree, &folder)?));
             for kind in ["dependencies", "dev-dependencies"] {
                 for (name, item) in manifest
                     .get(kind)

@@ -58,7 +58,7 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
     }
     for (path, file) in &mut solved.0 {
         if let Some(choice) = Choice::of(path, &file.bytes) {
-            file.bytes = choice.switched_to(choice.graded_on()).into_bytes();
+            file.bytes = choice.as_graded().into_bytes();
         }
     }
     Ok(solved)

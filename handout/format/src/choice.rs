@@ -61,27 +61,28 @@ impl Choice {
         &self.options[0].0
     }
 
-    /// Returns the lab on which a submission is graded if it shows no choice. A handout names it in `graded-on`, because it begins on the stand-in.
-    #[doc(hidden)]
-    pub fn graded_on(&self) -> &str {
-        let named = self.manifest.lines().find_map(|line| line.strip_prefix(GRADED_ON)?.split('"').nth(1));
-        named.and_then(split).map_or(self.current(), |(lab, _)| lab)
-    }
-
     /// Returns the manifest for a handout. It is built on the stand-in, so that `cargo check` does not compile a student's lab 3 over the
-    /// stores of a lab that they have not begun.
+    /// stores of a lab that they have not begun. A course that grades on the stand-in must see that a student chose it, so there it is not.
     #[doc(hidden)]
     pub fn handed_out(&self) -> String {
         const TABLE: &str = "[package.metadata.lab]\n";
-        if self.current() == Self::IDEAL
-            || self.labs().all(|lab| lab != Self::IDEAL)
-            || !self.manifest.contains(TABLE)
-        {
+        let has_stand_in = self.labs().skip(1).any(|lab| lab == Self::IDEAL);
+        if !has_stand_in || self.ideal_earns_points() || !self.manifest.contains(TABLE) {
             return self.manifest.clone();
         }
 
         let setting = format!("{TABLE}{GRADED_ON}\"{}\"\n", self.options[0].1);
         self.switched_to(Self::IDEAL).replacen(TABLE, &setting, 1)
+    }
+
+    /// Undoes [`handed_out`](Self::handed_out). Graders work with this text, which is a part of the hash of a submission.
+    #[doc(hidden)]
+    pub fn as_graded(&self) -> String {
+        let setting = self.manifest.split_inclusive('\n').find(|line| line.starts_with(GRADED_ON));
+        match setting.and_then(|line| Some((line, split(line.split('"').nth(1)?)?))) {
+            Some((line, (lab, _))) => self.switched_to(lab).replacen(line, "", 1),
+            None => self.manifest.clone(),
+        }
     }
 
     /// Returns the lab that a student's version of the manifest is built on, if it is among the alternatives.

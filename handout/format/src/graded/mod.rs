@@ -70,7 +70,11 @@ impl GradedTree {
         tree.declare_modules(handout, course, &copy);
         tree.choose(handout, course, &copy);
         let is_ignored = |(path, bytes): &(&String, &Vec<u8>)| {
-            !tree.taken.contains_key(*path) && !handout.is_unchanged(path, bytes)
+            let is_only_chosen =
+                |given: Choice| given.labs().any(|lab| given.switched_to(lab) == portable::decode(bytes));
+            !tree.taken.contains_key(*path)
+                && !handout.is_unchanged(path, bytes)
+                && !course.get(*path).and_then(|given| Choice::of(path, given)).is_some_and(is_only_chosen)
         };
         tree.ignored.extend(copy.iter().filter(is_ignored).map(|(path, _)| path.clone()));
         tree
@@ -127,40 +131,45 @@ impl GradedTree {
     fn choose(&mut self, handout: &Handout, course: &Files, copy: &Files) {
         for (path, original) in course {
             let Some(lab) = lab_of(path).filter(|lab| self.labs.contains(*lab)) else { continue };
-            let Some(choice) = Choice::of(path, original) else { continue };
+            let graded = Choice::of(path, original).map(|given| given.as_graded());
+            let Some(choice) = graded.and_then(|graded| Choice::of(path, graded.as_bytes())) else {
+                continue;
+            };
             let stated = copy.get(path).and_then(|bytes| choice.stated_in(bytes));
             let solved: Vec<&str> =
                 choice.labs().filter(|lab| self.has_solved(lab, handout, course)).collect();
             let is_refused = stated == Some(Choice::IDEAL) && !choice.ideal_earns_points();
             let chosen = match (stated, solved.as_slice()) {
-                (Some(stated), _) if stated != choice.graded_on() && !is_refused => stated,
+                (Some(stated), _) if stated != choice.current() && !is_refused => stated,
                 (_, [only]) => only,
-                _ => choice.graded_on(),
+                _ => choice.current(),
             };
             if is_refused {
                 self.notes.push(format!(
                     "{lab} is graded on {chosen}: the stand-in `ideal` earns no points in this course"
                 ));
             }
-            if chosen != Choice::IDEAL && !handout.labs.iter().any(|lab| lab == chosen) {
+            let is_lacking = chosen != Choice::IDEAL && !handout.labs.iter().any(|lab| lab == chosen);
+            let manifest = choice.switched_to(if is_lacking { choice.current() } else { chosen });
+            if manifest.as_bytes() != original {
+                self.written.insert(path.clone(), manifest.into_bytes());
+            }
+            if is_lacking {
                 self.doubts.push(format!("{lab} is built on {chosen}, which this handout lacks"));
                 continue;
             }
-            if stated.is_none() && solved.len() > 1 {
+
+            if (stated.is_none() || is_refused) && solved.len() > 1 {
                 let both = solved.join(" or ");
                 self.doubts
                     .push(format!("it does not say whether {lab} is built on {both}; graded on {chosen}"));
             }
-            let manifest = choice.switched_to(chosen).into_bytes();
             if let Some(stated) = stated {
                 self.taken.insert(path.clone(), choice.switched_to(stated).into_bytes());
             }
-            if chosen != choice.graded_on() {
+            if chosen != choice.current() && !is_refused {
                 let why = if stated == Some(chosen) { "" } else { ", the only alternative that is written" };
-                self.notes.extend((!is_refused).then(|| format!("{lab} is built on {chosen}{why}")));
-            }
-            if chosen != choice.current() {
-                self.written.insert(path.clone(), manifest);
+                self.notes.push(format!("{lab} is built on {chosen}{why}"));
             }
         }
         self.notes.dedup();

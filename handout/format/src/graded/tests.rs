@@ -121,27 +121,31 @@ fn the_course_decides_whether_the_stand_in_is_graded() {
 }
 
 #[test]
-fn a_handout_begins_on_the_stand_in_and_is_graded_on_a_lab() {
+fn a_handout_that_begins_on_the_stand_in_is_graded_like_one_that_does_not() {
     let paths = ["../../raft", "../../paxos", "../ideal"].map(|lab| format!("{lab}/src/replicated.rs"));
-    let offer = format!("[package.metadata.lab]\nalternatives = {paths:?}\n{MANIFEST}");
-    for default in ["raft", "paxos"] {
-        let source = Choice::of(REPLICA, offer.as_bytes()).unwrap().switched_to(default);
-        let given = Choice::of(REPLICA, source.as_bytes()).unwrap().handed_out();
-        let choice = Choice::of(REPLICA, given.as_bytes()).unwrap();
-        assert_eq!((choice.current(), choice.graded_on()), (Choice::IDEAL, default));
-
-        let course = Files::from([(REPLICA.to_owned(), given.into_bytes())]);
+    let choice = |manifest: &str| Choice::of(REPLICA, manifest.as_bytes()).unwrap();
+    let only = |manifest: &str| Files::from([(REPLICA.to_owned(), manifest.as_bytes().to_vec())]);
+    let grade = |labs: &[&str], given: &str, copy: &Files| {
         let handout =
-            Handout { labs: ["raft", "paxos", "store"].map(str::to_owned).into(), ..Handout::default() };
-        for (stated, expected) in
-            [(None, default), (Some("ideal"), default), (Some("raft"), "raft"), (Some("paxos"), "paxos")]
-        {
-            let copy = Files::from_iter(
-                stated.map(|lab| (REPLICA.to_owned(), choice.switched_to(lab).into_bytes())),
-            );
-            let mut tree = GradedTree { labs: ["store".to_owned()].into(), ..GradedTree::default() };
-            tree.choose(&handout, &course, &copy);
-            assert_eq!(text(&tree, REPLICA), Some(&*choice.switched_to(expected)), "{stated:?}");
+            Handout { labs: labs.iter().map(|lab| (*lab).to_owned()).collect(), ..Handout::default() };
+        let mut tree = GradedTree { labs: ["store".to_owned()].into(), ..GradedTree::default() };
+        tree.choose(&handout, &only(given), copy);
+        (text(&tree, REPLICA).unwrap_or(given).to_owned(), tree.hash(), tree.notes, tree.doubts)
+    };
+
+    for (default, earns) in [("raft", false), ("paxos", false), ("raft", true)] {
+        let offer = format!(
+            "[package.metadata.lab]\nalternatives = {paths:?}\nideal-earns-points = {earns}\n{MANIFEST}"
+        );
+        let source = choice(&offer).switched_to(default);
+        let given = choice(&source).handed_out();
+        assert_eq!(choice(&given).current(), if earns { default } else { Choice::IDEAL });
+
+        let stated = ["ideal", "raft", "paxos"].map(|lab| only(&choice(&given).switched_to(lab)));
+        for copy in stated.iter().chain([&Files::new()]) {
+            for labs in [&["raft", "paxos", "store"][..], &[default, "store"]] {
+                assert_eq!(grade(labs, &given, copy), grade(labs, &source, copy), "{default}, {labs:?}");
+            }
         }
     }
 }
