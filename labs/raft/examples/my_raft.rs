@@ -1,4 +1,5 @@
 //! Your own tests: `cargo run --example my_raft`. They are not graded; `docs/own-tests.md` explains how to write more.
+//! The test below needs the election of part 2 and the recovery of part 4.
 
 use framework::testing::predicate::results_ok;
 use testkit::{Failed, Part, Reached, SearchTest, Test};

@@ -146,7 +146,8 @@ impl GradedTree {
             };
             if is_refused {
                 self.notes.push(format!(
-                    "{lab} is graded on {chosen}: the stand-in `ideal` earns no points in this course"
+                    "{lab} is graded on {chosen}: the stand-in `ideal` earns no points in this course; \
+                     `cargo lab choose {chosen}` runs your tests on the same"
                 ));
             }
             let is_lacking = chosen != Choice::IDEAL && !handout.labs.iter().any(|lab| lab == chosen);
