@@ -20,7 +20,10 @@ pub type Executed = BTreeMap<String, BTreeSet<usize>>;
 pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>, root: &Path) {
     let model = Model::new(trace.clone());
     let lab = &model.file().origin.lab;
-    let paths: BTreeSet<String> = executed.values().flat_map(Executed::keys).cloned().collect();
+    // The course's adapters run in every event, and say nothing about any.
+    let course = format!("labs/{lab}/course/");
+    let files = executed.values().flat_map(Executed::keys);
+    let paths: BTreeSet<String> = files.filter(|file| !file.starts_with(&course)).cloned().collect();
     let mut texts = locate::read(root, lab, &paths);
     let students = students_files(root, texts.keys().cloned());
     texts.retain(|path, _| paths.contains(path));
