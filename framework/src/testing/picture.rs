@@ -30,13 +30,19 @@ type Draw = dyn Fn(&dyn AnyNode) -> Option<Row> + Send + Sync;
 pub struct Picture {
     draw: Arc<Draw>,
     legend: &'static str,
+    voters: String,
     layers: Option<&'static Layers>,
 }
 
 impl Picture {
     /// Shows the nodes of one type.
     pub fn of<N: Data>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
-        Self { draw: Arc::new(move |node| node.of_type().map(&row)), legend: "", layers: None }
+        Self {
+            draw: Arc::new(move |node| node.of_type().map(&row)),
+            legend: "",
+            voters: String::new(),
+            layers: None,
+        }
     }
 
     /// Also shows the nodes of another type. Columns with the same name are shared.
@@ -56,6 +62,19 @@ impl Picture {
     /// The words of [`with_legend`](Self::with_legend).
     pub fn legend(&self) -> &'static str {
         self.legend
+    }
+
+    /// Names the servers that vote at first, as in `{1,2,3}`, so that a viewer can count majorities before the first change.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_voters(self, voters: String) -> Self {
+        Self { voters, ..self }
+    }
+
+    /// The value of [`with_voters`](Self::with_voters).
+    #[doc(hidden)]
+    pub fn voters(&self) -> &str {
+        &self.voters
     }
 
     /// Shows the nodes as groups of replicas, and folds the protocol that replicates them.

@@ -21,7 +21,8 @@ impl Model {
             if self.layers().is_none() {
                 return Vec::new();
             }
-            let suspects = self.staged().suspect_events();
+            let mut suspects = self.staged().suspect_events();
+            suspects.extend(self.file().other_breaches().iter().map(|breach| breach.event));
             let is_named =
                 |step: usize| step == self.first_violation() || suspects.contains(&self.number(step));
             (1..self.len()).filter(|step| !is_named(*step) && self.only_replicates(*step)).collect()

@@ -24,6 +24,7 @@
 
 pub mod cause;
 pub(crate) mod clocks;
+mod consensus;
 pub(crate) mod crash;
 pub mod culprit;
 pub mod diff;
@@ -33,6 +34,7 @@ mod flights;
 pub mod label;
 mod layers;
 pub mod line;
+mod meaning;
 pub mod pending;
 pub mod picture;
 pub mod predicates;
@@ -42,7 +44,7 @@ pub mod tree;
 mod whole;
 pub mod why;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 pub use flights::Flight;
@@ -84,8 +86,12 @@ pub struct Model {
     timers_set: OnceLock<Vec<Vec<usize>>>,
     stages: OnceLock<Vec<Stage>>,
     disabled: OnceLock<Vec<Disabled>>,
-    /// For each kind of message, the field that tells success from refusal.
-    outcomes: OnceLock<BTreeMap<String, String>>,
+    /// For each kind of message, the fields that tell its messages apart.
+    telling: OnceLock<BTreeMap<String, label::Telling>>,
+    /// For each step the reply that it delivers to a leader or a candidate.
+    replies: OnceLock<Vec<Option<consensus::Reply>>>,
+    is_of_consensus: OnceLock<bool>,
+    measures: OnceLock<picture::Measures>,
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,
     changing: OnceLock<picture::Changing>,
@@ -142,7 +148,7 @@ impl Model {
         let predicates = predicates::rows(&file);
         let first_violation =
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
-        let (sites, timers_set, stages, disabled, outcomes, clocks, pictures, changing) = Default::default();
+        let (sites, timers_set, stages, disabled, telling, clocks, pictures, changing) = Default::default();
         Self {
             flights: Flights::of(&file),
             file,
@@ -160,7 +166,10 @@ impl Model {
             timers_set,
             stages,
             disabled,
-            outcomes,
+            telling,
+            replies: OnceLock::new(),
+            is_of_consensus: OnceLock::new(),
+            measures: OnceLock::new(),
             named_cells: OnceLock::new(),
             disks: OnceLock::new(),
             layers: OnceLock::new(),
@@ -264,6 +273,17 @@ impl Model {
     /// The nodes in the order in which they are drawn: clients first.
     pub fn lanes(&self) -> &[usize] {
         &self.lanes
+    }
+
+    /// The nodes that a diagram draws. In a counterexample, a client that takes no part has no lane.
+    #[doc(hidden)]
+    pub fn busy_lanes(&self) -> Vec<usize> {
+        let senders =
+            BTreeSet::from_iter(self.file.steps.iter().filter_map(|step| self.ends(step.event.message()?).0));
+        let is_idle = |node: &usize| {
+            self.is_client(*node) && self.steps_of(*node).is_empty() && !senders.contains(node)
+        };
+        self.lanes.iter().copied().filter(|node| !self.is_failure() || !is_idle(node)).collect()
     }
 
     /// The address of a node.

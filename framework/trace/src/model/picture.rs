@@ -4,17 +4,19 @@
 mod disk;
 mod fields;
 mod groups;
+mod still;
 mod table;
 #[cfg(test)]
 mod tests;
 
-use super::Model;
 use super::line::Line;
+use super::{Model, consensus};
 use crate::file::{Ending, Pictures, Row};
 use groups::Block;
-use table::{AFTERWARDS, DISK, Entry, Frame};
+use table::{AFTERWARDS, DISK, Entry, Frame, Group};
 
 pub(super) use fields::Changing;
+pub(super) use still::Measures;
 
 /// The words before the number of a cell in an error, and the most such cells that a table keeps in sight.
 const CELL_NOUNS: [&str; 3] = ["index", "entry", "slot"];
@@ -30,22 +32,9 @@ pub struct Room {
 }
 
 impl Model {
-    /// The nodes after a step. What the step changed has a star.
-    pub fn picture(&self, step: usize, room: Room) -> Vec<Line> {
-        let entry = |node: usize| Entry {
-            before: (self.acting(step) == Some(node)).then(|| self.row(node, step - 1)).flatten(),
-            ..self.entry(node, step, step)
-        };
-        let caption = match self.number(step) {
-            0 => "at the start".to_owned(),
-            number => format!("after event {number}"),
-        };
-        self.tables(&caption, step, room, &|node| vec![entry(node)])
-    }
-
     /// The nodes before a step, and below the one that acts, its row afterwards if that differs.
     pub fn picture_before(&self, step: usize, room: Room) -> Vec<Line> {
-        let Some(before) = step.checked_sub(1) else { return self.picture(step, room) };
+        let Some(before) = step.checked_sub(1) else { return self.picture_after(step, room) };
         let entries = |node: usize| {
             let old = self.entry(node, before, step);
             let new = self.row(node, step);
@@ -59,6 +48,20 @@ impl Model {
             [old].into_iter().chain(after).collect()
         };
         self.tables(&format!("before event {}", self.number(step)), step, room, &entries)
+    }
+
+    /// The nodes after a step, for a report. What the step changed has a star.
+    pub(crate) fn picture_after(&self, step: usize, room: Room) -> Vec<Line> {
+        let caption = match self.number(step) {
+            0 => "at the start".to_owned(),
+            number => format!("after event {number}"),
+        };
+        self.tables(&caption, step, room, &|node| vec![self.changed_entry(node, step)])
+    }
+
+    fn changed_entry(&self, node: usize, step: usize) -> Entry {
+        let before = (self.acting(step) == Some(node)).then(|| self.row(node, step - 1)).flatten();
+        Entry { before, ..self.entry(node, step, step) }
     }
 
     /// The nodes at the end of a stall.
@@ -113,8 +116,21 @@ impl Model {
         self.laid_out(caption, nodes.map(block).collect(), room)
     }
 
-    /// One table for supplied rows, or one for each type of node.
-    fn laid_out(&self, caption: &str, mut blocks: Vec<Block>, room: Room) -> Vec<Line> {
+    fn laid_out(&self, caption: &str, blocks: Vec<Block>, room: Room) -> Vec<Line> {
+        let (groups, hidden) = self.grouped(blocks, room);
+        let frame = self.frame(caption, hidden);
+        let mut lines = table::lines(&frame, &groups, room.width);
+        lines.extend(table::key(&frame, &groups).map(|key| key.fit(room.width, "…")));
+        lines
+    }
+
+    /// The name of the table that has a node: there is one for supplied rows, or else one for each type of node.
+    fn table_of(&self, node: usize) -> &str {
+        if self.pictures().is_some() { "" } else { self.type_name(node) }
+    }
+
+    /// The entries of each table, and the number of nodes for which there is no room.
+    fn grouped(&self, mut blocks: Vec<Block>, room: Room) -> (Vec<Group<'_>>, usize) {
         if let Some(layers) = self.pictures().and(self.layers()) {
             blocks = groups::merged(blocks, &layers.groups);
         }
@@ -126,26 +142,30 @@ impl Model {
             blocks.remove(last.unwrap_or_default());
         }
 
-        let mut groups: Vec<(&str, Vec<Entry>)> = Vec::new();
+        let mut groups: Vec<Group<'_>> = Vec::new();
         for own in blocks {
-            let node = self.file.node(&own[0].label).filter(|_| self.pictures().is_none());
-            let kind = node.map_or("", |node| self.type_name(node));
+            let kind = self.file.node(&own[0].label).map_or("", |node| self.table_of(node));
             match groups.iter_mut().find(|(known, _)| *known == kind) {
                 Some((_, group)) => group.extend(own),
                 None => groups.push((kind, own)),
             }
         }
-        let groups: Vec<Vec<Entry>> = groups.into_iter().map(|(_, group)| group).collect();
+        (groups, hidden)
+    }
+
+    fn frame<'a>(&'a self, caption: &'a str, hidden: usize) -> Frame<'a> {
         let legend = self.pictures().map_or("", |pictures| &pictures.legend);
-        let frame = Frame {
+        Frame {
             caption,
-            legend,
+            legend: if self.is_of_consensus() { consensus::legend(legend) } else { legend.to_owned() },
+            has_logs: self.is_of_consensus(),
+            has_rulers: false,
+            spare: 0,
             hidden,
             named: self.named_cells.get_or_init(|| self.cells_in_error()),
             keeps_all_cells: self.layers().is_some(),
             keeps_texts_whole: self.pictures().is_some(),
-        };
-        table::lines(&frame, &groups, room.width)
+        }
     }
 
     /// The numbers of the cells that the error is about, such as 4 for "committed index 4".
@@ -158,7 +178,7 @@ impl Model {
     }
 
     /// The supplied rows, unless they show no node.
-    fn pictures(&self) -> Option<&Pictures> {
+    pub(super) fn pictures(&self) -> Option<&Pictures> {
         let pictures = self.pictures.get_or_init(|| self.file.pictures()).as_ref();
         pictures.filter(|pictures| pictures.start.iter().any(|row| !row.is_empty()))
     }
@@ -168,11 +188,16 @@ impl Model {
         if !self.state(node, step).up {
             return None;
         }
-        let Some(pictures) = self.pictures() else { return Some(self.changing().row(self, node, step)) };
+        Some(self.supplied_row(node, step).map_or_else(|| self.changing().row(self, node, step), Row::clone))
+    }
+
+    /// The same if the lab or the model has supplied rows.
+    pub(super) fn supplied_row(&self, node: usize, step: usize) -> Option<&Row> {
+        let pictures = self.pictures().filter(|_| self.state(node, step).up)?;
         let known = &self.states_of[node];
         Some(match known[..known.partition_point(|own| *own <= step)].last() {
-            Some(own) => pictures.steps[own - 1].clone(),
-            None => pictures.start[node].clone(),
+            Some(own) => &pictures.steps[own - 1],
+            None => &pictures.start[node],
         })
     }
 

@@ -317,7 +317,7 @@ impl Explanation {
             }
             Some(step) => model.picture_before(step, room),
             None if model.staged().is_cut() => Vec::new(),
-            None => return model.picture(model.len(), room),
+            None => return model.picture_after(model.len(), room),
         };
 
         let at_end = ending.map(|ending| model.picture_at_end(&ending, room)).unwrap_or_default();
@@ -380,8 +380,9 @@ fn paragraph(text: &str, width: usize) -> Vec<Line> {
     lines.map(|(place, line)| Line::plain(if place == 0 { line } else { format!("  {line}") })).collect()
 }
 
-/// A text in at most `max` lines. Of a longer one the middle is left out, since values come first and advice last.
+/// A text in as much room as `max` lines of the full width have. Of a longer one the middle is left out, since values come first and advice last.
 fn folded(text: &str, width: usize, max: usize) -> Vec<String> {
+    let max = max * (COLUMNS / width.max(1)).max(1);
     let mut lines = wrapped(text, width.max(1));
     if lines.len() > max {
         lines.splice(max / 2..=lines.len() - max / 2, ["…".to_owned()]);

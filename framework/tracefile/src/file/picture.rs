@@ -103,6 +103,9 @@ fn short(text: &str) -> String {
 pub struct Pictures {
     /// The meaning of the cells; may be empty.
     pub legend: String,
+    /// The nodes that vote at first, such as `{1,2,3}`; empty if that is not known.
+    #[doc(hidden)]
+    pub voters: String,
     /// The row of each node at the start.
     pub start: Vec<Row>,
     /// For each step, the row of its node afterwards.
@@ -115,6 +118,9 @@ pub struct Pictures {
 pub(super) struct StoredPictures {
     /// The meaning of the cells; may be empty.
     legend: String,
+    /// The numbers of the servers that vote at first, such as `{1,2,3}`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    voters: String,
     /// The distinct rows. An empty one stands for a node that is not shown.
     rows: Vec<Vec<Column>>,
     /// An index into `rows` for each node at the start.
@@ -135,7 +141,7 @@ impl StoredPictures {
             };
             list.iter().map(index).collect()
         });
-        Self { legend: pictures.legend.clone(), rows, start, steps }
+        Self { legend: pictures.legend.clone(), voters: pictures.voters.clone(), rows, start, steps }
     }
 
     /// Returns exactly one row for each node and each step, whatever the file claims.
@@ -147,6 +153,7 @@ impl StoredPictures {
         };
         Pictures {
             legend: short(&self.legend),
+            voters: short(&self.voters),
             start: all(&self.start, nodes),
             steps: all(&self.steps, steps),
         }

@@ -12,9 +12,11 @@ const LEGEND: &str = "[n] = entry of term n; ✓ = commit index; L = learner cha
 /// Returns the picture of the servers of type `N`, of which `members` are the first voters.
 pub(super) fn picture<N: Node + Inspect>(members: &[Address]) -> Picture {
     let first = Configuration::of(members.iter().copied());
-    Picture::of(move |server: &N| row(server, &first)).with_legend(LEGEND)
+    let voters = voters(&first);
+    Picture::of(move |server: &N| row(server, &first)).with_legend(LEGEND).with_voters(voters)
 }
 
+/// Viewers recognize these columns, and read labels and majorities from them; see `trace::model::consensus`.
 fn row(server: &dyn Inspect, first: &Configuration) -> Row {
     let role = match server.role() {
         Role::Follower => "follower",

@@ -6,6 +6,7 @@ mod changes;
 mod confchange;
 mod configurations;
 mod erased;
+mod labels;
 mod members;
 mod predicates;
 mod published;

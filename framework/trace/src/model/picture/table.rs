@@ -1,8 +1,9 @@
 //! Lays the rows of nodes out as a table of a given width.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::file::{Cell, Column, Row};
+use crate::model::consensus::Server;
 use crate::model::label::count;
 use crate::model::line::{Line, Role};
 
@@ -22,7 +23,13 @@ pub(super) const AFTERWARDS: &str = "  afterwards";
 /// All of a table but its rows.
 pub(super) struct Frame<'a> {
     pub(super) caption: &'a str,
-    pub(super) legend: &'a str,
+    pub(super) legend: String,
+    /// Whether the rows are those of servers with logs, whose uncommitted entries get round brackets.
+    pub(super) has_logs: bool,
+    /// Whether each group ends with a [ruler](Entry::ruler).
+    pub(super) has_rulers: bool,
+    /// With rulers, the number of lines that other steps may need for further rows.
+    pub(super) spare: usize,
     /// The number of nodes that are left out.
     pub(super) hidden: usize,
     /// The numbers of the cells that are shown before any other.
@@ -40,6 +47,9 @@ struct Heading<'a> {
     has_cells: bool,
 }
 
+/// The name and the lines of one table.
+pub(super) type Group<'a> = (&'a str, Vec<Entry>);
+
 /// One line of a table.
 pub(super) struct Entry {
     pub(super) label: String,
@@ -56,7 +66,23 @@ fn column<'a>(row: Option<&'a Row>, name: &str) -> Option<&'a Column> {
     row?.iter().find(|column| column.name == name)
 }
 
+/// The last index that a row shows as committed.
+fn commit(row: Option<&Row>) -> u64 {
+    row.and_then(|row| Server::of(row)).map_or(0, |server| server.commit)
+}
+
 impl Entry {
+    /// A line that takes room but is not shown. With the widest values of a trace, it makes all steps have the same columns.
+    pub(super) fn ruler(label_width: usize, row: Row) -> Self {
+        Self {
+            label: "-".repeat(label_width),
+            acts: false,
+            row: Some(row),
+            before: Some(Row::default()),
+            disk: None,
+        }
+    }
+
     fn text(&self, name: &str) -> &str {
         column(self.row.as_ref(), name).map_or("", |column| &column.text)
     }
@@ -76,17 +102,18 @@ impl Entry {
     }
 }
 
-/// A table for each group, one below the other. The number of hidden nodes and the legend follow in one line.
-pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> Vec<Line> {
-    let Frame { caption, hidden, .. } = *frame;
+/// A table for each group, one below the other.
+pub(super) fn lines(frame: &Frame<'_>, groups: &[Group<'_>], width: usize) -> Vec<Line> {
     let label = |entry: &Entry| {
         let name = Line::of(Role::Node, &entry.label).fit(LABEL_MAX, "…");
         Line::of(Role::Strong, if entry.acts { "> " } else { "  " }).joined(name)
     };
-    let start = groups.iter().flatten().map(|entry| label(entry).width()).fold(caption.len(), usize::max) + 2;
+    let entries = groups.iter().flat_map(|(_, group)| group);
+    let start = entries.map(|entry| label(entry).width()).fold(frame.caption.len(), usize::max) + 2;
     let mut all = Vec::new();
-    for group in groups {
-        let heading = Line::of(Role::Dim, if all.is_empty() { caption } else { "" });
+    let mut spare = frame.spare;
+    for (_, group) in groups {
+        let heading = Line::of(Role::Dim, if all.is_empty() { frame.caption } else { "" });
         let mut lines: Vec<Line> = [heading].into_iter().chain(group.iter().map(label)).collect();
 
         // The padding of the last column needs no room.
@@ -94,7 +121,7 @@ pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> V
         let mut headings = headings(group);
         let below =
             if frame.keeps_texts_whole { overflow(frame, group, &mut headings, room) } else { Vec::new() };
-        for block in blocks(group, &headings, frame.named, room) {
+        for block in blocks(frame, group, &headings, room) {
             let at = lines.iter().map(Line::width).fold(start, usize::max);
             // A column needs room for its heading, unless it is the first.
             if at > start && at + block[0].width() > width + 1 {
@@ -105,6 +132,8 @@ pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> V
                 line.append(part);
             }
         }
+
+        let end = lines.iter().map(Line::width).max().unwrap_or_default().min(width);
         for (line, entry) in lines[1..].iter_mut().zip(group).filter(|(_, entry)| entry.row.is_none()) {
             *line = label(entry);
             line.pad_to(start);
@@ -113,29 +142,48 @@ pub(super) fn lines(frame: &Frame<'_>, groups: &[Vec<Entry>], width: usize) -> V
             let lead = if is_down { "; on disk: " } else { "" };
             entry.disk.iter().for_each(|disk| line.push(Role::Dim, format!("{lead}{disk}")));
         }
-        all.extend(lines.into_iter().map(Line::trim_end));
-        all.extend(below.iter().flat_map(|name| listed(group, name, width)));
+
+        let shown = &group[..group.len() - usize::from(frame.has_rulers)];
+        lines.truncate(shown.len() + 1);
+        for line in &mut lines {
+            *line = line.clone().trim_end();
+        }
+        if frame.has_rulers && frame.has_logs {
+            // The counts of voters follow at one place, and stand for the columns that do not fit.
+            lines.iter_mut().for_each(|line| *line = line.fit(end, "…"));
+            lines[0].pad_to(end);
+        } else {
+            for name in below {
+                let mut listed = listed(shown, name, width);
+                if frame.has_rulers {
+                    listed.resize(1 + std::mem::take(&mut spare), Line::new());
+                }
+                lines.extend(listed);
+            }
+        }
+        all.extend(lines);
     }
-    let more = (hidden > 0).then(|| format!("and {}", count(hidden, "more node")));
-    let legend = key(frame.legend, groups);
-    let last = more.into_iter().chain(legend).reduce(|more, legend| format!("{more}; {legend}"));
-    all.extend(last.map(|last| Line::of(Role::Dim, format!("  {last}"))));
-    all.iter().map(|line| line.clone().trim_end().fit(width, "…")).collect()
+    all.resize(all.len() + spare, Line::new());
+    all.iter().map(|line| line.fit(width, "…")).collect()
 }
 
-/// The legend without the letters that no cell has; `None` if there are no cells.
-fn key(legend: &str, groups: &[Vec<Entry>]) -> Option<String> {
-    let columns = groups.iter().flatten().flat_map(|entry| entry.row.iter().flat_map(|row| row.iter()));
-    let cells = Vec::from_iter(columns.flat_map(|column| &column.cells));
+/// The line with the number of hidden nodes and the legend, without the letters that no cell has.
+pub(super) fn key(frame: &Frame<'_>, groups: &[Group<'_>]) -> Option<Line> {
+    let rows = groups.iter().flat_map(|(_, group)| group).filter_map(|entry| entry.row.as_ref());
+    let cells = Vec::from_iter(rows.flat_map(|row| row.iter()).flat_map(|column| &column.cells));
     let is_needed = |(place, part): &(usize, &str)| match part.as_bytes() {
         [letter @ b'A'..=b'Z', b' ', ..] if *place > 0 => {
             cells.iter().any(|cell| cell.text.as_bytes().contains(letter))
         }
         _ => true,
     };
+    let parts = Vec::from_iter(frame.legend.split("; ").enumerate().filter(is_needed).map(|(_, part)| part));
+    let legend =
+        (!frame.legend.is_empty() && !cells.is_empty()).then(|| format!("key: {}", parts.join("; ")));
 
-    let parts = Vec::from_iter(legend.split("; ").enumerate().filter(is_needed).map(|(_, part)| part));
-    (!legend.is_empty() && !cells.is_empty()).then(|| format!("key: {}", parts.join("; ")))
+    let more = (frame.hidden > 0).then(|| format!("and {}", count(frame.hidden, "more node")));
+    let text = more.into_iter().chain(legend).reduce(|more, legend| format!("{more}; {legend}"))?;
+    Some(Line::of(Role::Dim, format!("  {text}")))
 }
 
 fn headings(group: &[Entry]) -> Vec<Heading<'_>> {
@@ -166,9 +214,13 @@ fn overflow<'a>(
     let is_long = |name| group.iter().any(|entry| Line::plain(entry.text(name)).width() > TEXT_MAX);
     let mut below = Vec::from_iter(headings.extract_if(.., |it| !it.has_cells && is_long(it.name)));
 
-    let for_cells = if frame.keeps_all_cells { room } else { CELLS_MIN };
+    let for_cells = match (frame.keeps_all_cells, frame.has_rulers && frame.has_logs) {
+        (true, _) => room,
+        (false, true) => room * 3 / 5,
+        (false, false) => CELLS_MIN,
+    };
     let least = |heading: &Heading<'_>| match heading.has_cells {
-        true => widest(&cells(group, heading.name, &[], usize::MAX)).min(for_cells),
+        true => widest(&cells(frame, group, heading.name, usize::MAX)).min(for_cells),
         false => widest(&texts(group, heading.name)),
     };
     while headings.iter().map(least).sum::<usize>() > room
@@ -201,24 +253,31 @@ fn listed(group: &[Entry], name: &str, width: usize) -> Vec<Line> {
     for (place, (text, nodes)) in owners.iter().enumerate() {
         let text = if text.is_empty() { "none" } else { text };
         let end = if place + 1 < owners.len() { ";" } else { "" };
-        let part = Line::plain(format!(" {text}")).with(Role::Dim, format!(" at {}{end}", nodes.join(", ")));
-        if place > 0 && line.width() + part.width() > width {
-            lines.push(std::mem::replace(&mut line, Line::plain("   ")));
+        let mut parts = Vec::from_iter(format!(" {text}").split_inclusive(", ").map(Line::plain));
+        parts
+            .last_mut()
+            .into_iter()
+            .for_each(|last| last.push(Role::Dim, format!(" at {}{end}", nodes.join(", "))));
+        for (number, part) in parts.into_iter().enumerate() {
+            if place + number > 0 && line.width() + part.width() > width {
+                let indent = Line::plain(if number == 0 { "   " } else { "    " });
+                lines.push(std::mem::replace(&mut line, indent).trim_end());
+            }
+            line.append(part);
         }
-        line.append(part);
     }
     lines.push(line);
     lines
 }
 
 /// The columns, each as a heading and a part for every entry.
-fn blocks(group: &[Entry], headings: &[Heading<'_>], named: &[u64], width: usize) -> Vec<Vec<Line>> {
+fn blocks(frame: &Frame<'_>, group: &[Entry], headings: &[Heading<'_>], width: usize) -> Vec<Vec<Line>> {
     let of_texts = headings.iter().filter(|heading| !heading.has_cells);
     let taken: usize = of_texts.map(|heading| widest(&texts(group, heading.name))).sum();
     let room =
         width.saturating_sub(taken) / headings.iter().filter(|heading| heading.has_cells).count().max(1);
     let block = |Heading { name, has_cells }: &Heading<'_>| {
-        if *has_cells { cells(group, name, named, room.max(CELLS_MIN)) } else { texts(group, name) }
+        if *has_cells { cells(frame, group, name, room.max(CELLS_MIN)) } else { texts(group, name) }
     };
     headings.iter().map(block).collect()
 }
@@ -236,23 +295,30 @@ fn texts(group: &[Entry], name: &str) -> Vec<Line> {
     [heading].into_iter().chain(group.iter().map(part)).collect()
 }
 
-/// The cells that fit, below their numbers: the `named` ones, and then the last ones.
-fn cells(group: &[Entry], name: &str, named: &[u64], room: usize) -> Vec<Line> {
-    let all = || group.iter().flat_map(|entry| entry.cells(name));
-    let text = |cell: &Cell| format!("[{}]", Line::plain(&cell.text).fit(CELL_MAX, "…").text());
-    let slot = |number: u64| {
-        let own = all().filter(|cell| cell.number == number).map(|cell| Line::plain(text(cell)).width());
-        let has_both_signs = |entry: &Entry| {
-            entry
-                .cells(name)
-                .iter()
-                .any(|cell| cell.number == number && cell.ticked && entry.has_changed(name, cell))
-        };
-        own.fold(number.to_string().len() + 1, usize::max) + 1 + usize::from(group.iter().any(has_both_signs))
-    };
+/// The cells that fit, below their numbers: the named ones, and then the last ones.
+fn cells(frame: &Frame<'_>, group: &[Entry], name: &str, room: usize) -> Vec<Line> {
+    let named = frame.named;
+    let text = |cell: &Cell| Line::plain(&cell.text).fit(CELL_MAX, "…");
+    let mut slots: BTreeMap<u64, usize> = BTreeMap::new();
+    for entry in group {
+        for cell in entry.cells(name) {
+            let has_both_signs = !frame.has_logs && cell.ticked && entry.has_changed(name, cell);
+            let own = (text(cell).width() + 2).max(cell.number.to_string().len() + 1) + 1;
+            let slot = slots.entry(cell.number).or_default();
+            *slot = (own + usize::from(has_both_signs)).max(*slot);
+        }
+    }
+    let slot = |number: u64| slots[&number];
+
     let heading = Line::of(Role::Dim, name).fit(TEXT_MAX, "…");
     let mut left = room.saturating_sub(heading.width() + 1);
-    let numbers: BTreeSet<u64> = all().map(|cell| cell.number).collect();
+    let mut numbers: BTreeSet<u64> = slots.keys().copied().collect();
+    let is_crowded = slots.values().sum::<usize>() > left;
+    if is_crowded {
+        // Then the cells of other steps give way.
+        let shown = &group[..group.len() - usize::from(frame.has_rulers)];
+        numbers = shown.iter().flat_map(|entry| entry.cells(name)).map(|cell| cell.number).collect();
+    }
     if numbers.iter().map(|number| slot(*number)).sum::<usize>() > left {
         // Dots may follow each named cell.
         left = left.saturating_sub(numbers.iter().rev().skip(1).filter(|it| named.contains(it)).count());
@@ -273,10 +339,17 @@ fn cells(group: &[Entry], name: &str, named: &[u64], room: usize) -> Vec<Line> {
         lines[0].push(Role::Dim, format!(" {number}"));
         for (line, entry) in lines[1..].iter_mut().zip(group) {
             let Some(cell) = entry.cells(name).iter().find(|cell| cell.number == number) else { continue };
-            let is_changed = entry.has_changed(name, cell);
+            let is_open = frame.has_logs && number > commit(entry.row.as_ref());
+            let was_open = frame.has_logs && entry.before.is_some() && number > commit(entry.before.as_ref());
+            let is_changed = entry.has_changed(name, cell) || was_open && !is_open;
             let role = if is_changed { Role::Changed } else { Role::Plain };
-            line.push_hued(role, cell.hue, text(cell));
-            line.push(if is_changed { role } else { Role::Good }, if cell.ticked { "✓" } else { "" });
+
+            let text = text(cell).text();
+            line.push_hued(role, cell.hue, if is_open { format!("({text})") } else { format!("[{text}]") });
+            line.push(
+                if is_changed { role } else { Role::Good },
+                if cell.ticked && !frame.has_logs { "✓" } else { "" },
+            );
             line.push(role, if is_changed { "*" } else { "" });
 
             let next = entry.cells(name).iter().find(|cell| cell.number > number);
@@ -293,7 +366,10 @@ fn cells(group: &[Entry], name: &str, named: &[u64], room: usize) -> Vec<Line> {
             *line = dots(entry).with(Role::Dim, format!(" ends at {}", last.number));
         }
     }
-    let end = lines.iter().map(Line::width).fold(at, usize::max);
+    let least = if is_crowded && frame.has_rulers { room - 1 } else { at };
+    let end =
+        lines[..lines.len() - usize::from(frame.has_rulers)].iter().map(Line::width).fold(least, usize::max);
+    lines.iter_mut().for_each(|line| *line = line.fit(end, ""));
     lines.iter_mut().for_each(|line| line.pad_to(end + 1));
     lines
 }

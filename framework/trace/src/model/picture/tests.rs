@@ -27,7 +27,7 @@ fn with_rows(row: impl Fn(u64) -> Row) -> TraceFile {
 fn a_change_is_marked_without_colours() {
     let model = Model::whole(sample::explained());
     insta::assert_snapshot!(
-        [text(&model.picture(3, ROOM)), text(&model.picture_before(3, ROOM))].join("\n\n")
+        [text(&model.picture_after(3, ROOM)), text(&model.picture_before(3, ROOM))].join("\n\n")
     );
 }
 
@@ -35,7 +35,7 @@ fn a_change_is_marked_without_colours() {
 fn cells_line_up_by_number_and_the_last_ones_are_kept() {
     let log = |node: u64| (node..=10 * node).map(|index| Cell::at(index, index / 8).hue(index / 8));
     let model = Model::new(with_rows(|node| Row::new().text("empty", "").cells("log", log(node))));
-    let lines = model.picture(0, Room { width: 72, ..ROOM });
+    let lines = model.picture_after(0, Room { width: 72, ..ROOM });
     insta::assert_snapshot!(text(&lines));
     let hues = lines.iter().flat_map(Line::hued).filter_map(|(span, hue)| Some((span.text.as_str(), hue?)));
     assert_eq!(std::collections::BTreeSet::from_iter(hues), [("[2]", 2), ("[3]", 3)].into());
@@ -80,7 +80,7 @@ fn a_malformed_picture_counts_as_missing_and_a_short_one_is_filled() {
         "picture".to_owned(),
         serde_json::json!({ "legend": "", "rows": rows, "start": [0, 9], "steps": [] }),
     );
-    assert_eq!(text(&Model::new(file).picture(0, ROOM)), "at the start  a\\u{1b}\n  server1     b\\n");
+    assert_eq!(text(&Model::new(file).picture_after(0, ROOM)), "at the start  a\\u{1b}\n  server1     b\\n");
 }
 
 #[test]
@@ -94,12 +94,12 @@ fn at_any_width_no_text_is_cut_and_the_named_cell_is_shown() {
     let model = Model::new(file);
 
     for width in 40..110 {
-        let table = text(&model.picture(0, Room { width, ..ROOM }));
+        let table = text(&model.picture_after(0, Room { width, ..ROOM }));
         assert!(table.contains(voters) && !table.replace(voters, "").contains('{'), "{table}");
         assert_eq!(table.matches("[1J]").count(), 3, "{table}");
     }
     insta::assert_snapshot!(
-        [56, 72].map(|width| text(&model.picture(0, Room { width, ..ROOM }))).join("\n\n")
+        [56, 72].map(|width| text(&model.picture_after(0, Room { width, ..ROOM }))).join("\n\n")
     );
 }
 
@@ -109,7 +109,7 @@ fn a_replica_has_its_own_row_only_if_it_differs_from_its_group() {
         let leader = |node| if node == 3 { "yes" } else { "" };
         let mut file = with_rows(|node| Row::new().text("view", view(node)).text("leader", leader(node)));
         file.unknown.insert("layers".to_owned(), sample::layered().unknown["layers"].clone());
-        Vec::from_iter(text(&Model::new(file).picture(0, ROOM)).split_whitespace()).join(" ")
+        Vec::from_iter(text(&Model::new(file).picture_after(0, ROOM)).split_whitespace()).join(" ")
     };
     assert_eq!(table(|_| 7), "at the start view leader server1 7 clients 7 client2");
     assert_eq!(table(|node| node), "at the start view leader server1 1 clients 3 client2 client1 2");
@@ -126,4 +126,26 @@ fn the_end_of_a_stall_belongs_to_one_path() {
 
     file.steps.pop();
     assert_eq!(file.ending(), None);
+}
+
+#[test]
+fn the_table_of_a_viewer_has_the_same_headings_and_height_at_every_step() {
+    let mut bare = sample::demo();
+    bare.set_pictures(None);
+    for file in [
+        sample::explained(),
+        sample::demo(),
+        sample::double_vote(),
+        sample::crashed(),
+        sample::layered(),
+        bare,
+    ] {
+        let model = Model::whole(file);
+        let shape = |step: usize| {
+            let lines = model.picture(step, ROOM);
+            (lines.first().map(Line::text), lines.len())
+        };
+        assert!(shape(0).1 > 1);
+        assert!((1..=model.len()).all(|step| shape(step) == shape(0)), "{}", text(&model.picture(0, ROOM)));
+    }
 }

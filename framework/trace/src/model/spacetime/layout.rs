@@ -5,24 +5,20 @@ use std::collections::BTreeSet;
 use super::{Cell, DOWN, LEFT, Model, RIGHT, UP};
 use crate::model::line::Line;
 
-/// The smallest distance between two lanes.
-const SPACING_MIN: usize = 5;
-/// The largest distance between two lanes.
-const SPACING_MAX: usize = 26;
-/// The smallest distance at which labels stand on the arrows.
-const SPACING_LABELLED: usize = 14;
-/// The smallest width of a column of labels.
-const LABELS_MIN: usize = 9;
-/// The width that `AEReply false` needs with the space before it, and the greatest for which lanes move closer.
-const OUTCOME_MIN: usize = 15;
-const LABELS_WANTED_MAX: usize = 40;
+/// The smallest and the largest distance between two lanes, and the largest if routes of messages pass between them.
+const SPACING_MIN: usize = 4;
+const SPACING_MAX: usize = 9;
+const SPACING_ROUTED: usize = 14;
+/// The width of the labels for which lanes move closer, and the one for which lanes are left out.
+const LABELS_WANTED: usize = 56;
+const LABELS_MIN: usize = 32;
 
 /// The form of the rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     /// Lanes and arrows.
     Drawn {
-        /// The first column of the labels; `None` if they stand on the arrows.
+        /// The first column of the labels. A layout always has one.
         labels: Option<usize>,
         /// The distance between two lanes.
         spacing: usize,
@@ -65,14 +61,13 @@ pub struct Layout {
 
 impl Layout {
     /// The layout for a width. The nodes in `hide` get no lane; if there is not enough room, neither do the least active ones.
-    /// Labels stand on the arrows if they fit.
     pub fn new(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
-        Self::with_labels(model, width, ascii, hide, true, None)
+        Self::spaced(model, width, ascii, hide, SPACING_MAX, None)
     }
 
-    /// The same with all labels in a column of their own, which leaves room for routes of messages.
+    /// The same with more room between the lanes, for routes of messages.
     pub fn apart(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
-        Self::with_labels(model, width, ascii, hide, false, None)
+        Self::spaced(model, width, ascii, hide, SPACING_ROUTED, None)
     }
 
     /// As [`new`](Self::new) or [`apart`](Self::apart). If not all nodes fit, those keep their lanes that take part in the steps nearest
@@ -85,15 +80,15 @@ impl Layout {
         apart: bool,
         step: usize,
     ) -> Self {
-        Self::with_labels(model, width, ascii, hide, !apart, Some(step))
+        Self::spaced(model, width, ascii, hide, if apart { SPACING_ROUTED } else { SPACING_MAX }, Some(step))
     }
 
-    fn with_labels(
+    fn spaced(
         model: &Model,
         width: usize,
         ascii: bool,
         hide: &BTreeSet<usize>,
-        on_arrows: bool,
+        spacing_max: usize,
         near: Option<usize>,
     ) -> Self {
         let number_width = model.number(model.len()).to_string().len().max(2);
@@ -109,45 +104,28 @@ impl Layout {
             names,
             spelled_width,
         };
-        let mut wanted: Vec<usize> =
-            model.lanes().iter().copied().filter(|node| !hide.contains(node)).collect();
+        let wanted = Vec::from_iter(model.busy_lanes().into_iter().filter(|node| !hide.contains(node)));
         let room = width.saturating_sub(layout.gutter());
-        // In a crowded counterexample, clients that take no part yield their room to the labels.
-        if model.is_failure() && room < wanted.len() * SPACING_LABELLED {
-            wanted.retain(|node| !model.is_client(*node) || takes_part(model, *node));
-        }
-        // A label needs room for the outcome of a reply, if only abbreviated.
-        let outcome = model.outcome_width().min(LABELS_WANTED_MAX);
-        let least = LABELS_MIN.max(outcome.min(OUTCOME_MIN).min(room / 2));
-        let fitting = room.saturating_sub(least) / SPACING_MIN;
+        let fitting = room.saturating_sub(LABELS_MIN.min(room / 2)) / SPACING_MIN;
         if wanted.is_empty() || fitting < wanted.len().min(2) {
             layout.hidden = model.nodes();
             return layout;
         }
+
         let shown = most_active(model, &wanted, fitting, near);
-        layout.hidden = model.nodes() - shown.len();
-        let each = room / shown.len();
-        let (spacing, labelled) =
-            if on_arrows && each.min(SPACING_MAX) >= SPACING_LABELLED.max(outcome.min(OUTCOME_MIN + 7) + 4) {
-                (each.min(SPACING_MAX), true)
-            } else {
-                let most = if on_arrows { 9 } else { SPACING_LABELLED };
-                (
-                    (room.saturating_sub(least.max(room / 3).max(outcome + 1)) / shown.len())
-                        .clamp(SPACING_MIN, most),
-                    false,
-                )
-            };
-        // Labels of timers in the last lane stand to its right.
+        layout.hidden = model.busy_lanes().len() - shown.len();
+        let for_labels = if spacing_max == SPACING_ROUTED { room / 3 } else { LABELS_WANTED };
+        let spacing = (room.saturating_sub(for_labels) / shown.len()).clamp(SPACING_MIN, spacing_max);
         let offset = (spacing / 2).min(4);
         for (place, node) in shown.iter().enumerate() {
             let whole = model.address(*node);
             let short = if whole.chars().count() < spacing { whole } else { &layout.names[*node] };
-            let name = Line::plain(short).fit(spacing - 1, if ascii { ">" } else { "…" }).text();
+            // The last name has no neighbour to its right.
+            let most = if place + 1 < shown.len() { spacing - 1 } else { SPACING_ROUTED };
+            let name = Line::plain(short).fit(most, if ascii { ">" } else { "…" }).text();
             layout.columns.push(Column { node: *node, x: layout.gutter() + place * spacing + offset, name });
         }
-        let labels = (!labelled).then_some(layout.gutter() + shown.len() * spacing + 1);
-        layout.form = Form::Drawn { labels, spacing };
+        layout.form = Form::Drawn { labels: Some(layout.gutter() + shown.len() * spacing + 1), spacing };
         layout
     }
 
@@ -160,8 +138,7 @@ impl Layout {
     pub(super) fn drawn_width(&self) -> usize {
         match self.form {
             Form::Spelled => 0,
-            Form::Drawn { labels: Some(_), spacing } => self.columns.len() * spacing,
-            Form::Drawn { labels: None, .. } => self.width.saturating_sub(self.gutter()),
+            Form::Drawn { spacing, .. } => self.columns.len() * spacing + 1,
         }
     }
 
@@ -265,12 +242,6 @@ fn most_active(model: &Model, nodes: &[usize], max: usize, near: Option<usize>) 
     active.sort_by_key(|node| (distances[*node], std::cmp::Reverse(model.steps_of(*node).len())));
     active.truncate(max);
     nodes.iter().copied().filter(|node| active.contains(node)).collect()
-}
-
-/// Whether a node has an event, or sent the message of one.
-fn takes_part(model: &Model, node: usize) -> bool {
-    let mut arrivals = model.file().steps.iter().filter_map(|step| step.event.message());
-    !model.steps_of(node).is_empty() || arrivals.any(|id| model.message(id).from == model.address(node))
 }
 
 /// A short name for every node: the shortest unambiguous beginning of its kind, and the number, such as `s1` for `server1`.

@@ -7,7 +7,7 @@ use crate::model::line::Role;
 /// The signs of a diagram: each with its ASCII form and its meaning.
 pub const LEGEND: [(char, char, &str); 12] = [
     ('✗', 'x', "failure"),
-    ('!', '!', "wrong or blamed step"),
+    ('!', '!', "wrong or suspect step"),
     ('↻', '@', "repeats forever"),
     ('d', 'd', "duplicate"),
     ('o', 'o', "no effect"),

@@ -115,15 +115,10 @@ impl<'a> Diagram<'a> {
         let mut line = self.gutter(step);
         match self.layout.form {
             Form::Spelled => line.append(self.spelled(step)),
-            Form::Drawn { labels, .. } => {
-                line.append(self.drawn(step, labels.is_none()));
-                if let Some(x) = labels {
-                    line.pad_to(x + self.extra);
-                    line.push(
-                        self.role(step, Role::Label),
-                        self.label(step, self.layout.width.saturating_sub(x)),
-                    );
-                }
+            Form::Drawn { .. } => {
+                line.append(self.drawn(step));
+                let room = (self.layout.width + self.extra).saturating_sub(line.width());
+                line.push(self.role(step, Role::Label), self.label(step, room));
             }
         }
         let line = line.fit(self.layout.width + self.extra, self.more());
@@ -138,23 +133,15 @@ impl<'a> Diagram<'a> {
             let mut cells = self.lanes_after(step);
             let senders =
                 self.model.copies_sent(step).iter().filter(|it| pending::is_shown_lost(self.model, it));
-            let mut end = 0;
             for x in senders.filter_map(|flight| layout.x(self.model.ends(flight.id).0?)) {
                 let x = x - layout.gutter();
                 (cells[x].strokes, cells[x + 1].strokes) = (UP | DOWN | RIGHT, LEFT | RIGHT);
                 let glyph = Some(if layout.ascii { 'x' } else { '╳' });
-                (cells[x + 2], end) =
-                    (Cell { glyph, role: Role::Removed, ..Cell::default() }, end.max(x + 3));
+                cells[x + 2] = Cell { glyph, role: Role::Removed, ..Cell::default() };
             }
             self.bars(step, true, &mut cells);
-            // Without a column of labels, the text covers the lanes to the right of the last loss, but no lease.
-            if let Form::Drawn { labels: None, .. } = layout.form {
-                cells.truncate(
-                    cells.iter().rposition(|cell| cell.glyph.is_some()).map_or(end, |last| last + 1),
-                );
-            }
             line.append(self.line_of(&cells));
-            line.with(Role::Removed, format!(" {text}"))
+            line.with(Role::Removed, text)
         });
         let rule = if layout.ascii { "-" } else { "─" };
         let chapter = self.model.title_after(step).map(|name| {
@@ -242,10 +229,11 @@ impl<'a> Diagram<'a> {
 
     /// The message or timer of a step; with the node if it has no lane.
     fn label(&self, step: usize, max: usize) -> String {
-        let text = match self.model.step(step) {
-            None => self.model.label(step, max),
-            Some(_) if self.layout.ascii => self.model.label(step, max).replace('…', ">"),
-            Some(_) => self.model.label(step, max),
+        let text = self.model.label(step, max);
+        let text = if self.layout.ascii {
+            text.replace('…', ">").replace('–', "-").replace('→', ">")
+        } else {
+            text
         };
         match self.model.acting(step) {
             Some(node) if self.layout.form != Form::Spelled && self.layout.x(node).is_none() => {
@@ -276,36 +264,21 @@ impl<'a> Diagram<'a> {
     }
 
     /// The lanes of a row.
-    fn drawn(&self, step: usize, labelled: bool) -> Line {
+    fn drawn(&self, step: usize) -> Line {
         let layout = self.layout;
         let mut cells = self.plain_lanes(step);
         self.routes.draw(step, layout, &mut cells);
-        let mut label = None;
         if let (Some(node), Some(happened)) = (self.model.acting(step), self.model.step(step))
             && let Some(place) = layout.place(node)
         {
-            let x = layout.columns[place].x - layout.gutter();
             if let Some(id) = happened.event.message().filter(|_| !self.routes.arrives(step)) {
-                label = self.arrow(step, self.model.ends(id).0, place, &mut cells);
+                self.arrow(step, self.model.ends(id).0, place, &mut cells);
             }
             let (glyph, role) = self.glyph(&happened.event, happened.fault.is_some());
-            cells[x] = Cell { glyph: Some(glyph), role: self.role(step, role), ..Cell::default() };
-            if happened.event.message().is_none() || label.is_none() {
-                label = Some((x + 2, self.room_right_of(place)));
-            }
+            cells[layout.columns[place].x - layout.gutter()] =
+                Cell { glyph: Some(glyph), role: self.role(step, role), ..Cell::default() };
         }
         self.bars(step, false, &mut cells);
-        if step == 0 && labelled {
-            label =
-                layout.columns.first().map(|first| (first.x - layout.gutter() + 2, self.room_right_of(0)));
-        }
-        if let Some((x, room)) = label.filter(|_| labelled) {
-            for (i, c) in Line::plain(self.label(step, room)).text().chars().take(room).enumerate() {
-                if let Some(cell) = cells.get_mut(x + i) {
-                    *cell = Cell { glyph: Some(c), role: self.role(step, Role::Label), ..Cell::default() };
-                }
-            }
-        }
         self.line_of(&cells)
     }
 
@@ -328,22 +301,8 @@ impl<'a> Diagram<'a> {
         }
     }
 
-    /// The width for a label to the right of a lane.
-    fn room_right_of(&self, place: usize) -> usize {
-        let columns = &self.layout.columns;
-        let next =
-            columns.get(place + 1).map_or(self.layout.gutter() + self.layout.drawn_width(), |next| next.x);
-        next.saturating_sub(columns[place].x + 3)
-    }
-
-    /// Draws the arrow of a delivery to the lane at `place`, and returns the place for its label.
-    fn arrow(
-        &self,
-        step: usize,
-        from: Option<usize>,
-        place: usize,
-        cells: &mut [Cell],
-    ) -> Option<(usize, usize)> {
+    /// Draws the arrow of a delivery to the lane at `place`.
+    fn arrow(&self, step: usize, from: Option<usize>, place: usize, cells: &mut [Cell]) {
         let layout = self.layout;
         let x_of = |place: usize| layout.columns[place].x - layout.gutter();
         let x = x_of(place);
@@ -356,10 +315,10 @@ impl<'a> Diagram<'a> {
                     *cell = Cell { glyph: Some(glyph), role, ..Cell::default() };
                 }
             }
-            return None;
+            return;
         };
         if from == place {
-            return None;
+            return;
         }
         let source = x_of(from);
         let (low, high) = (x.min(source), x.max(source));
@@ -373,14 +332,6 @@ impl<'a> Diagram<'a> {
         let (head, glyph) =
             if source < x { (x - 1, layout.head_right()) } else { (x + 1, layout.head_left()) };
         cells[head] = Cell { glyph: Some(glyph), role, ..Cell::default() };
-        // Beside the receiver, up to the next lane, with a part of the arrow at both ends.
-        if source < x {
-            let begin = x_of(place - 1) + 2;
-            Some((begin, (x - 2).saturating_sub(begin)))
-        } else {
-            let end = x_of(place + 1);
-            Some((x + 3, end.saturating_sub(x + 4)))
-        }
     }
 
     fn glyph(&self, event: &Happening, failed: bool) -> (char, Role) {

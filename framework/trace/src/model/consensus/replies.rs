@@ -1,0 +1,136 @@
+//! The meaning of a server's message to a leader or a candidate.
+
+use super::Server;
+use crate::model::Model;
+use crate::values::{Entry, ValueId, Values};
+
+/// Parts of the usual names of fields and variants, in lower case.
+const YES: [&str; 4] = ["success", "grant", "accept", "ok"];
+const NO: [&str; 7] = ["reject", "refus", "fail", "denied", "nack", "mismatch", "conflict"];
+const INDEX: [&str; 5] = ["index", "match", "next", "last", "len"];
+
+/// A reply that has arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::model) struct Reply {
+    pub(super) sender: usize,
+    /// The sender's term.
+    pub(super) term: u64,
+    pub(super) answer: Answer,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Answer {
+    PreVote { is_granted: bool },
+    Vote { is_granted: bool },
+    Accepted { up_to: u64 },
+    Rejected,
+}
+
+impl Model {
+    /// The reply that a step delivers, if it delivers one.
+    pub(in crate::model) fn reply(&self, step: usize) -> Option<Reply> {
+        let all = self.replies.get_or_init(|| (0..=self.len()).map(|step| self.read_reply(step)).collect());
+        *all.get(step)?
+    }
+
+    fn read_reply(&self, step: usize) -> Option<Reply> {
+        let id = self.step(step)?.event.message()?;
+        let (sender, receiver) = (self.ends(id).0?, self.ends(id).1?);
+        let sent = self.sending_step(step).filter(|sent| *sent > 0 && sender != receiver)?;
+        let before = self.server(sender, sent - 1)?;
+
+        // A server may also reply later, at a timer or at a message to itself.
+        let prompter = self.step(sent)?.event.message().and_then(|request| self.ends(request).0);
+        let is_prompt = prompter == Some(receiver);
+        if !is_prompt && prompter.is_some_and(|prompter| prompter != sender) {
+            return None;
+        }
+        let asker = self.server(receiver, if is_prompt { self.sending_step(sent)? } else { sent })?;
+
+        // A server that crashes in its handler leaves no row, so only its message tells what it has done.
+        let state = self.server(sender, sent).unwrap_or(Server { role: "follower", vote: "", ..asker });
+        // A new candidate or leader answers nothing: it makes requests of its own.
+        if state.role != "follower" && (!is_prompt || (before.role, before.term) != (state.role, state.term))
+        {
+            return None;
+        }
+
+        let fields = self.fields_of_message(id);
+        let outcome = outcome(self.pool(), &self.message(id).kind, &fields);
+        let has_voted = state.term == asker.term && state.vote == self.address(receiver);
+        let answer = match asker.role {
+            "pre-candidate" => Answer::PreVote { is_granted: outcome? },
+            "candidate" => Answer::Vote { is_granted: outcome.or(has_voted.then_some(true))? },
+            "leader" if outcome == Some(false) => Answer::Rejected,
+            "leader" if state.term == asker.term => {
+                let shared = state.shares(&asker);
+                let has_stored = shared > before.shares(&asker) && state.last_index() == shared;
+                let up_to = match named_index(self.pool(), &fields, shared) {
+                    // A design that counts from 0 names one less.
+                    Some(named) if has_stored => named.max(shared),
+                    Some(named) => named,
+                    None if has_stored || outcome.is_some() => shared,
+                    None => return None,
+                };
+                Answer::Accepted { up_to }
+            }
+            _ => return None,
+        };
+        Some(Reply { sender, term: state.term, answer })
+    }
+}
+
+impl Reply {
+    /// The reply in a few words, to a receiver in this state.
+    pub(super) fn text(&self, receiver: Option<Server<'_>>) -> String {
+        let verdict = |is_granted| if is_granted { "granted" } else { "refused" };
+        let text = match self.answer {
+            Answer::PreVote { is_granted } => return format!("pre-vote {}", verdict(is_granted)),
+            Answer::Vote { is_granted } => format!("vote {}", verdict(is_granted)),
+            Answer::Accepted { up_to: 0 } => "accepted".to_owned(),
+            Answer::Accepted { up_to } => format!("accepted up to {up_to}"),
+            Answer::Rejected => "rejected".to_owned(),
+        };
+
+        let is_current = receiver.is_some_and(|receiver| receiver.term == self.term);
+        if is_current { text } else { format!("{text} in term {}", self.term) }
+    }
+}
+
+fn mentions(name: &str, words: &[&str]) -> bool {
+    let name = name.to_lowercase();
+    words.iter().any(|word| name.contains(word))
+}
+
+/// Whether a message says yes, by a flag, a variant or its kind.
+fn outcome(pool: &Values, kind: &str, fields: &[&(String, ValueId)]) -> Option<bool> {
+    let of_name = |name: &str| match (mentions(name, &NO), mentions(name, &YES)) {
+        (true, _) => Some(false),
+        (false, true) => Some(true),
+        (false, false) => None,
+    };
+    let of_field = |(name, value): &&(String, ValueId)| match pool.entry(*value)? {
+        Entry::Bool(flag) => of_name(name).map(|means_yes| means_yes == *flag),
+        Entry::Record(variant, _) => of_name(variant),
+        Entry::None if name.starts_with("match") => Some(false),
+        _ => None,
+    };
+    fields.iter().find_map(of_field).or_else(|| of_name(kind))
+}
+
+/// The last acknowledged index, if exactly one field looks like one. The end of a follower's log counts only as far as it is `shared`.
+fn named_index(pool: &Values, fields: &[&(String, ValueId)], shared: u64) -> Option<u64> {
+    let is_index = |name: &str| {
+        mentions(name, &INDEX) && !mentions(name, &["term", "prev", "conflict", "hint", "commit"])
+    };
+    let mut named = fields.iter().filter(|(name, _)| is_index(name));
+    let (name, value) = named.next().filter(|_| named.next().is_none())?;
+
+    let value = match pool.entry(*value)? {
+        Entry::Some(inner) => pool.entry(*inner)?,
+        value => value,
+    };
+    let Entry::Int(index) = value else { return None };
+    let index = u64::try_from(*index).ok()?.checked_sub(u64::from(name.contains("next")))?;
+    Some(if mentions(name, &["last", "len"]) { index.min(shared) } else { index })
+}
