@@ -16,7 +16,7 @@
 //! let mut words = Vec::new();
 //! plain::run(&mut session, "why", &mut words)?;
 //! let words = String::from_utf8(words)?;
-//! assert!(words.starts_with("texts are kept is false since step 5;"), "{words}");
+//! assert!(words.contains("expected: texts are kept"), "{words}");
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!

@@ -1,7 +1,10 @@
-//! Every view of a failure opens on its explanation. The trace is that of `t19` of Raft's part 3, with the README's bug.
+//! Every view of a failure opens on its explanation, and tells its story. The traces are those of `t19` of Raft's part 3, with a wrong
+//! comparison of logs, and of `t20` of part 8, with the README's bug.
 
+use std::collections::BTreeSet;
 use std::{env, fs};
 
+use trace::model::picture::Room;
 use trace::{Model, TraceFile};
 use visualizer::export::{Cut, Format, export};
 use visualizer::screenshot;
@@ -14,21 +17,58 @@ fn raft() -> TraceFile {
     TraceFile::parse("raft.json".as_ref(), include_bytes!("raft.json")).expect("it is a trace")
 }
 
+fn joint() -> Model {
+    Model::whole(
+        TraceFile::parse("joint.json".as_ref(), include_bytes!("joint.json")).expect("it is a trace"),
+    )
+}
+
 fn screen(width: u16, height: u16, keys: &[&str]) -> String {
     screenshot(Session::new(Model::whole(raft()), Some("part3-t19.json".into())), width, height, keys)
 }
 
 #[test]
-fn a_small_terminal_has_the_cause_the_line_the_diagram_and_the_picture() {
+fn a_small_terminal_has_the_cause_the_diagram_and_the_picture() {
     insta::assert_snapshot!(screen(80, 24, &[]));
 }
 
 #[test]
 fn the_picture_follows_the_step_into_an_earlier_stage() {
     assert!(raft().history.len() > 9);
-    let shown = screen(100, 30, &["9", "g"]);
-    let row = shown.lines().find(|line| line.starts_with(" > server2")).unwrap_or_else(|| panic!("{shown}"));
-    assert!(shown.contains("after event 9") && shown.contains(CAUSE) && row.contains("leader*"), "{shown}");
+    let shown = screen(100, 30, &["g", "9", "Enter"]);
+    let row = shown.lines().find(|line| line.starts_with("> s2")).unwrap_or_else(|| panic!("{shown}"));
+    assert!(shown.contains("step 9 of") && shown.contains(CAUSE) && row.contains("leader*"), "{shown}");
+}
+
+#[test]
+fn a_commit_is_counted_in_the_configuration_that_decided_it() {
+    insta::assert_snapshot!(screenshot(Session::new(joint(), Some("part8-t20.json".into())), 80, 24, &[]));
+}
+
+#[test]
+fn a_step_is_labelled_by_what_it_means() {
+    let model = joint();
+    insta::assert_snapshot!(Vec::from_iter((1..=model.len()).map(|step| model.label(step, 70))).join("\n"));
+}
+
+#[test]
+fn the_table_stands_still() {
+    for (model, width) in
+        [60, 80, 120].into_iter().flat_map(|width| [(joint(), width), (Model::whole(raft()), width)])
+    {
+        // The names of the sets of voters change, but begin at one place.
+        let shape = |step: usize| {
+            let lines = model.picture(step, Room { width, nodes: 5 });
+            let heading = lines[0].text();
+            let end = ["voters {", "old {"].iter().find_map(|name| heading.find(name));
+            (heading[..end.unwrap_or(heading.len())].trim_end().to_owned(), end, lines.len())
+        };
+        let shapes = Vec::from_iter((0..=model.len()).map(shape));
+        assert!(shapes.iter().all(|(_, _, height)| *height == shapes[0].2));
+        assert!(BTreeSet::from_iter(shapes.iter().filter_map(|(_, end, _)| *end)).len() <= 1, "{shapes:?}");
+        // Where not all entries fit, the table shows the last ones.
+        assert!(width < 80 || shapes.iter().all(|(heading, ..)| *heading == shapes[0].0), "{shapes:?}");
+    }
 }
 
 #[test]
@@ -55,7 +95,7 @@ fn exports_for_readers_have_the_explanation_unless_they_are_an_exercise() {
 #[test]
 fn the_picture_of_the_viewer_is_current() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/screen.svg");
-    let today = export(&Model::whole(raft()), "part3-t19.json", Format::Screen).unwrap();
+    let today = export(&joint(), "part8-t20.json", Format::Screen).unwrap();
     if env::var_os("UPDATE_SCREEN").is_some() {
         fs::write(path, &today).unwrap();
     }

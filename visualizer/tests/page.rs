@@ -79,26 +79,26 @@ fn keys_links_and_the_mouse_move_the_step() {
     };
     assert_eq!(moves(","), 17);
     assert_eq!(moves("ArrowLeft"), 16);
-    assert_eq!(moves("g"), 0);
+    assert_eq!(moves("g Enter"), 0);
     assert_eq!(moves(","), 0, "there is nothing before the start");
-    assert_eq!(moves("."), 1);
+    assert_eq!(moves("Space"), 1);
     assert_eq!(moves("ArrowRight j"), 3);
     assert_eq!(moves("k"), 2);
     assert_eq!(moves("G"), 18);
     assert_eq!(moves("."), 18, "there is nothing after the end");
-    assert_eq!(moves("9 g"), 9);
+    assert_eq!(moves("g 9 Enter"), 9);
     page.ask("new Promise((done) => setTimeout(done, 500))");
     assert_eq!(page.text("location.hash"), "#step=9", "the address is a link to the step");
     let mut moves = |keys: &str| {
         page.press(keys);
         step(&mut page)
     };
-    assert_eq!(moves("1 2 g"), 12);
+    assert_eq!(moves("g 1 2 Enter"), 12);
     assert_eq!(moves("K"), model.previous_of_node(12).unwrap());
     assert_eq!(moves("J"), 12);
     assert_eq!(moves("w"), model.walk_back(12).unwrap().step);
-    assert_eq!(moves("1 2 g m"), model.sending_step(12).unwrap());
-    assert_eq!(moves("g }"), model.predicates()[0].flips()[0]);
+    assert_eq!(moves("g 1 2 Enter m"), model.sending_step(12).unwrap());
+    assert_eq!(moves("Home }"), model.predicates()[0].flips()[0]);
     assert_eq!(moves("{"), 18, "the first flip");
     assert_eq!(moves("i {"), model.predicates()[1].flips()[0]);
     assert_eq!(moves("v"), 18);
@@ -111,10 +111,8 @@ fn keys_links_and_the_mouse_move_the_step() {
     assert_eq!(page.ask("document.getElementById('help').open"), false);
     page.click("#labels a[data-step='5']");
     assert_eq!(step(&mut page), 5);
-    page.click("#strip .cells span[data-step='2']");
-    assert_eq!(step(&mut page), 2);
     page.click("#buttons [data-action='next']");
-    assert_eq!(step(&mut page), 3);
+    assert_eq!(step(&mut page), 6);
     page.open(&file, "#step=9");
     assert_eq!(step(&mut page), 9);
     page.ask("location.hash = '#step=4'; new Promise((done) => setTimeout(done, 500))");
@@ -171,8 +169,12 @@ fn compare(page: &mut Page, trace: &TraceFile) {
     }
     page.press("4");
     let shown = page.text("document.getElementById('panel').textContent");
-    session.move_to(session.model().first_violation());
-    for row in panels::rows(&mut session, Panel::Why, style) {
+    let explained = if session.model().is_failure() {
+        panels::rows(&mut session, Panel::Why, RowStyle::new(64))
+    } else {
+        Vec::new()
+    };
+    for row in explained {
         assert!(squeezed(&shown).contains(&squeezed(&row.line.text())), "{shown}");
     }
     page.was_quiet();
@@ -204,7 +206,8 @@ fn a_lecture_shows_nothing_before_its_step() {
     assert_eq!(page.text("location.hash"), "#step=4&lecture");
     page.press("L");
     assert_eq!((step(&mut page), page.ask("document.getElementById('slide').hidden")), (4, json!(true)));
-    assert!(page.text("document.body.innerText").contains(&trace.verdict.name));
+    page.press("4");
+    assert!(squeezed(&page.text("document.body.innerText")).contains(&trace.verdict.name));
     page.was_quiet();
 }
 
@@ -306,7 +309,7 @@ fn steps_are_filtered_as_in_the_viewer() {
     let seen = "['scroll', 'listed'].map((id) => document.getElementById(id).getClientRects().length > 0)";
     assert_eq!(page.ask(seen), json!([false, true]));
     page.enter("f", "type:Accept");
-    page.press("g . .");
+    page.press("Home . .");
     assert_eq!(step(&mut page), 9);
     page.press("j j j k");
     assert_eq!(step(&mut page), 15);
@@ -341,14 +344,7 @@ fn any_two_steps_are_compared() {
     for base in [0, 5, 9, last] {
         page.enter("=", &base.to_string());
         for here in 0..=last {
-            page.press_quickly(
-                &here
-                    .to_string()
-                    .chars()
-                    .map(|c| format!("{c} "))
-                    .chain(["g".to_owned()])
-                    .collect::<String>(),
-            );
+            page.enter("g", &here.to_string());
             // Everything is opened: a closed field shows its parts in one line.
             page.ask("for (let b; (b = document.querySelector('#panel .fold[data-open=\"\"]'));) b.click()");
             let shown = page.ask(
@@ -376,7 +372,7 @@ fn any_two_steps_are_compared() {
             }
         }
     }
-    page.press("9 g");
+    page.press("g 9 Enter");
     page.ask("new Promise((done) => setTimeout(done, 500))");
     assert_eq!(page.text("location.hash"), "#step=9&compare=18", "the address is a link to what is compared");
     page.open(&file, "#step=9&compare=6");
@@ -515,7 +511,7 @@ fn without_scripts_there_is_a_table_of_everything() {
     let model = Model::new(trace.clone());
     // The page's own script did not run, ours does.
     assert_eq!(page.ask("document.documentElement.className"), "");
-    let visible = "['report', 'side', 'bar', 'strip'].map((id) => document.getElementById(id).getClientRects().length > 0)";
+    let visible = "['report', 'side', 'bar', 'picture'].map((id) => document.getElementById(id).getClientRects().length > 0)";
     assert_eq!(page.ask(visible), json!([true, false, false, false]));
     let rows = page.ask("[...document.querySelectorAll('#report tbody tr')].map((row) => row.innerText)");
     let rows = rows.as_array().unwrap();
@@ -539,7 +535,7 @@ fn it_can_be_printed_and_read_in_the_dark_and_on_a_phone() {
     let file = written(&page, &trace);
     page.open(&file, "");
     page.call("Emulation.setEmulatedMedia", json!({ "media": "print" }));
-    let visible = "['report', 'side', 'bar', 'strip'].map((id) => document.getElementById(id).getClientRects().length > 0)";
+    let visible = "['report', 'side', 'bar', 'picture'].map((id) => document.getElementById(id).getClientRects().length > 0)";
     assert_eq!(page.ask(visible), json!([true, false, false, false]));
     // The contrast of every role of text with its background is at least 4.5, as WCAG requires.
     let contrasts = "(() => {
@@ -582,22 +578,18 @@ fn it_can_be_printed_and_read_in_the_dark_and_on_a_phone() {
     page.was_quiet();
 }
 
-/// Even on a small page, the current step is visible in the truths of every predicate, and the nodes have names.
+/// Even on a small page, the current step is visible, and the nodes have names.
 #[test]
 fn the_step_and_the_names_of_nodes_stay_in_sight() {
-    let Some(mut page) = Page::start("in-sight", 420, 500) else { return };
+    let Some(mut page) = Page::start("in-sight", 800, 600) else { return };
     let trace = demo(&page);
     let file = written(&page, &trace);
     page.open(&file, "");
-    let inside = "(() => { const out = []; for (const cells of document.querySelectorAll('.cells')) { \
-                  const box = cells.getBoundingClientRect(), here = cells.querySelector('.here').getBoundingClientRect(); \
-                  out.push(here.left >= box.left - 1 && here.right <= box.right + 1); } return out; })()";
     let names = "[...document.querySelectorAll('#names span')].map((name) => name.textContent)";
     let top = "Math.round(document.getElementById('names').getBoundingClientRect().top - \
                document.getElementById('trace').getBoundingClientRect().top)";
-    for keys in ["v", "g", "9 g", "G"] {
+    for keys in ["v", "Home", "g 9 Enter", "G"] {
         page.press(keys);
-        assert_eq!(page.ask(inside), json!([true, true, true]), "{keys}");
         assert_eq!(page.ask(names), json!(["p1", "p2", "a1", "a2", "a3"]));
         assert_eq!(page.ask(top), 0, "{keys}");
         // The row of the step is below the names and not behind them.
@@ -655,11 +647,11 @@ fn the_page_opens_on_the_answer_and_the_picture_follows_the_step() {
     page.open(&path, "");
     assert_eq!(
         page.text("document.querySelector('h1').textContent"),
-        "✗ error: server1 took the text of a second client"
+        "✗ step 3: server1 took the text of a second client"
     );
     for at in [3, 2, 1] {
         assert_eq!(step(&mut page), at);
-        let picture = model.picture(at, trace::model::picture::Room { width: 76, nodes: 9 });
+        let picture = model.picture(at, trace::model::picture::Room { width: 96, nodes: 9 });
         let expected: String = picture.iter().map(trace::model::line::Line::text).collect();
         assert_eq!(page.text("document.querySelector('#picture').textContent"), expected);
         page.press(",");
@@ -708,10 +700,9 @@ fn a_long_page_grows_linearly_and_reaches_every_step() {
     });
     assert!(long < short * 9 / 2, "{short} and {long} bytes");
     page.open(&page.folder().join("page.html"), "#step=1299");
-    for (keys, expected) in [(". 3 5", 1_300), ("G", 2_000), ("7 g", 7)] {
+    for (keys, expected) in [(". 3 5", 1_300), ("G", 2_000), ("g 7 Enter", 7)] {
         page.press(keys);
         assert_eq!(step(&mut page), expected);
-        assert_eq!(page.text("document.querySelector('.cells .here').dataset.step"), expected.to_string());
     }
     page.was_quiet();
 }
@@ -722,9 +713,29 @@ fn the_steps_of_an_embedded_protocol_are_folded_until_a_button_shows_them() {
     let file = written(&page, &trace::sample::layered());
     page.open(&file, "");
 
-    let listed = "[...document.querySelectorAll('#listed a')].map((a) => Number(a.dataset.step))";
-    for steps in [json!([0, 3, 4, 5]), json!([]), json!([0, 3, 4, 5])] {
-        assert_eq!(page.ask(listed), steps);
+    let drawn = "[...document.querySelectorAll('#trace svg .step')].map((it) => Number(it.dataset.step))";
+    for steps in [json!([0, 3, 4, 5]), json!([0, 1, 2, 3, 4, 5]), json!([0, 3, 4, 5])] {
+        assert_eq!(page.ask(drawn), steps);
+        assert_eq!(page.ask("document.getElementById('scroll').getClientRects().length"), 1);
         page.ask("document.querySelector('[data-action=unfilter]').click()");
+    }
+    page.was_quiet();
+}
+
+#[test]
+fn a_laptop_cuts_no_label_and_a_phone_shows_labels_and_logs() {
+    let mut page = page!("sizes");
+    let file =
+        written(&page, &TraceFile::parse("joint.json".as_ref(), include_bytes!("joint.json")).unwrap());
+    let cut = "[...document.querySelectorAll('#labels a > span')].filter((it) => { const box = it.getBoundingClientRect(); \
+               return it.textContent.includes('…') || box.height > it.parentElement.offsetHeight \
+               || box.right > document.getElementById('trace').getBoundingClientRect().right; }).map((it) => it.textContent)";
+    let entries = "[...document.querySelectorAll('#picture .hue')].map((it) => it.getBoundingClientRect()) \
+                   .filter((box) => box.right <= innerWidth && box.bottom <= innerHeight).length";
+
+    for (width, height) in [(1366, 768), (390, 760)] {
+        page.resize(width, height);
+        page.open(&file, "");
+        assert_eq!((page.ask(cut), page.ask(entries)), (json!([]), json!(15)), "{width}");
     }
 }

@@ -77,7 +77,7 @@ impl Tmux {
     }
 
     fn step(&self, step: usize) {
-        self.until_screen(&format!(" step {step}/"));
+        self.until_screen(&format!(" step {step} of "));
     }
 
     fn screen(&self) -> String {
@@ -132,7 +132,7 @@ fn steps_resizes_copies_and_quits() {
     tmux.open("", "");
     tmux.press(",");
     tmux.step(4);
-    tmux.press("1 g");
+    tmux.press("g 1 Enter");
     tmux.step(1);
     tmux.press("y");
     for _ in 0..PATIENCE {
@@ -143,7 +143,7 @@ fn steps_resizes_copies_and_quits() {
     }
     assert!(tmux.run(&["show-buffer"]).starts_with("step 1 of 5: client1's timer Retry fires"));
     tmux.run(&["resize-window", "-t", "t", "-x", "60", "-y", "15"]);
-    tmux.until_screen("[1 Trace] 2 State");
+    tmux.until_screen("server1 has from-2");
     // A click on the row of step 3, in columns and rows from 1.
     let row = tmux.screen().lines().position(|line| line.starts_with("  3 ")).unwrap() + 1;
     tmux.type_in(&format!("\u{1b}[<0;10;{row}M\u{1b}[<0;10;{row}m"));
@@ -244,7 +244,8 @@ fn a_key_branches_a_saved_trace() {
     tmux.press("3 D");
     tmux.until_screen("live: main.1");
     tmux.step(1);
-    tmux.until_screen("crashes");
+    tmux.press("Escape");
+    tmux.until_screen("crash");
 }
 
 /// Lines of plain text end before the terminal breaks them.

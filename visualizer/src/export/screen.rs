@@ -14,9 +14,7 @@ use crate::session::Session;
 use crate::tui::{self, Theme};
 
 /// The columns and rows of the terminal.
-const SIZE: (u16, u16) = (110, 34);
-/// The keys that are pressed first: the panel *Why*.
-const KEYS: [&str; 1] = ["4"];
+const SIZE: (u16, u16) = (90, 29);
 
 /// The size of the font, in pixels.
 const FONT: usize = 15;
@@ -38,7 +36,7 @@ const PAPER: &str = "#161b22";
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {
     let session = Session::new(model.clone(), Some(name.into()));
-    let screen = tui::cells(session, Theme::Ansi, SIZE, &KEYS);
+    let screen = tui::cells(session, Theme::Ansi, SIZE, &[]);
     Ok(draw(&screen, &title(model, name), out)?)
 }
 

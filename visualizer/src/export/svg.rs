@@ -32,8 +32,8 @@ const LABEL_MAX: usize = 70;
 /// The longest tooltip, in characters.
 const TITLE_MAX: usize = 600;
 
-/// The measures of a drawing, in pixels.
-#[derive(Clone, Copy, Debug)]
+/// The measures of a drawing in pixels, and what it shows.
+#[derive(Clone, Debug)]
 pub(super) struct Look {
     /// The distance between lanes.
     pub(super) spacing: usize,
@@ -47,9 +47,22 @@ pub(super) struct Look {
     pub(super) short: bool,
     /// Whether steps have labels.
     pub(super) labels: bool,
+    /// The nodes that have lanes.
+    pub(super) lanes: Vec<usize>,
+    /// The steps that are left out, in order.
+    pub(super) folded: Vec<usize>,
 }
 
-const ALONE: Look = Look { spacing: 96, row: 28, top: 74, left: 66, short: false, labels: true };
+const ALONE: Look = Look {
+    spacing: 96,
+    row: 28,
+    top: 74,
+    left: 66,
+    short: false,
+    labels: true,
+    lanes: Vec::new(),
+    folded: Vec::new(),
+};
 
 impl Look {
     fn x(&self, lane: usize) -> usize {
@@ -59,18 +72,23 @@ impl Look {
     /// The middle of the row of a step. The name of a stage has a row of its own.
     fn y(&self, model: &Model, step: usize) -> usize {
         let begun = |number: usize| model.stages().partition_point(|stage| stage.after < number);
-        self.top + (step + begun(model.number(step)) - begun(model.number(0))) * self.row + self.row / 2
+        let shown = step - self.folded.partition_point(|folded| *folded < step);
+        self.top + (shown + begun(model.number(step)) - begun(model.number(0))) * self.row + self.row / 2
     }
 
-    /// The same with room for all marks of any step.
+    pub(super) fn shows(&self, step: usize) -> bool {
+        self.folded.binary_search(&step).is_err()
+    }
+
+    /// The same with the lanes of a trace, and room for all marks of any step.
     pub(super) fn fitting(self, model: &Model, marks: &Marks) -> Self {
         let most = (1..=model.len()).map(|step| marks.of(model, step, false).len()).fold(2, usize::max);
-        Self { left: self.left + (most - 2) * MARK, ..self }
+        Self { left: self.left + (most - 2) * MARK, lanes: model.busy_lanes(), ..self }
     }
 
     /// The width of all lanes, with the numbers.
-    pub(super) fn lanes_width(&self, model: &Model) -> usize {
-        self.left + model.nodes() * self.spacing
+    pub(super) fn lanes_width(&self) -> usize {
+        self.left + self.lanes.len() * self.spacing
     }
 
     /// The height of the drawing.
@@ -95,12 +113,12 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
     let marks = Session::new(model.clone(), None).marks();
     let look = ALONE.fitting(model, &marks);
     let title = title(model, name);
-    let longest = (0..=model.len()).map(|step| label(model, step).width()).max();
+    let longest = (0..=model.len()).map(|step| label(model, step, usize::MAX).width()).max();
     let names = (0..=model.len()).filter_map(|step| model.title_after(step));
     let names = names.map(|name| name.chars().count().min(LABEL_MAX) * 21 / 20);
     let labels = (names.fold(longest.unwrap_or_default(), usize::max) + 2) * CHARACTER / 10;
     let heading = title.chars().count().min(LABEL_MAX) * CHARACTER / 10 + 24;
-    let (width, height) = ((look.lanes_width(model) + labels).max(heading), look.height(model));
+    let (width, height) = ((look.lanes_width() + labels).max(heading), look.height(model));
     write!(
         out,
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
@@ -117,22 +135,23 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
 /// Draws the lanes and the steps.
 pub(super) fn draw(model: &Model, look: &Look, marks: &Marks, out: &mut Output) -> fmt::Result {
     let drawing = Drawing { model, look, marks };
+    let steps = || (0..=model.len()).filter(|step| look.shows(*step));
     // In this order no lane or arrow crosses a sign or a lease out.
     (0..=model.len()).try_for_each(|step| drawing.band(step, out))?;
     write!(out, "<g class=\"lanes\">")?;
     drawing.lanes(out)?;
     writeln!(out, "</g>")?;
-    (0..=model.len())
-        .try_for_each(|step| drawing.arrow(step, out).and_then(|()| drawing.losses(step, out)))?;
+    steps().try_for_each(|step| drawing.arrow(step, out).and_then(|()| drawing.losses(step, out)))?;
     drawing.bars(out)?;
-    (0..=model.len()).try_for_each(|step| drawing.step(step, out))
+    steps().try_for_each(|step| drawing.step(step, out))
 }
 
-/// The message or timer of a step, and its messages that are lost.
-pub(super) fn label(model: &Model, step: usize) -> Line {
-    let lost =
-        lost_text(model, step).map(|text| Line::of(Role::Removed, format!("  ╳ {text}")).fit(LABEL_MAX, "…"));
-    lost.into_iter().fold(Line::plain(model.label(step, LABEL_MAX)), Line::joined)
+/// The label of a step and its messages that are lost, in about `max` characters.
+pub(super) fn label(model: &Model, step: usize, max: usize) -> Line {
+    let label = Line::plain(model.label(step, LABEL_MAX.min(max)));
+    let Some(lost) = lost_text(model, step) else { return label };
+    let fits = lost.chars().count() + 4 <= max.saturating_sub(label.width()).min(LABEL_MAX);
+    label.with(Role::Removed, format!("  ╳ {}", if fits { &lost } else { "lost" }))
 }
 
 struct Drawing<'a> {
@@ -143,17 +162,17 @@ struct Drawing<'a> {
 
 impl Drawing<'_> {
     fn lane(&self, node: usize) -> usize {
-        self.model.lanes().iter().position(|lane| *lane == node).unwrap_or_default()
+        self.look.lanes.iter().position(|lane| *lane == node).unwrap_or_default()
     }
 
     fn lanes(&self, out: &mut Output) -> fmt::Result {
         let (model, look) = (self.model, self.look);
         let short = abbreviations(model);
-        for (lane, node) in model.lanes().iter().enumerate() {
+        for (lane, node) in look.lanes.iter().enumerate() {
             let (x, bottom) = (look.x(lane), look.y(model, model.len()) + look.row / 2);
             let whole = model.address(*node);
             let name = if look.short { &short[*node] } else { whole };
-            let room = (look.spacing - 6) * 10 / CHARACTER;
+            let room = (look.spacing + 2) * 10 / CHARACTER;
             write!(
                 out,
                 "\n<text class=\"name\" x=\"{x}\" y=\"{}\">{}<title>{}: {}</title></text>",
@@ -213,11 +232,11 @@ impl Drawing<'_> {
             if self.marks.of(self.model, step, false).contains(&('✗', Role::Bad)) { " bad" } else { "" };
         let (y, height) = (self.look.y(self.model, step) - self.look.row / 2, self.look.row);
         if self.model.chapter_after(step).is_some() {
-            writeln!(
-                out,
-                "<rect class=\"chapter\" x=\"0\" y=\"{}\" width=\"100%\" height=\"{height}\"/>",
-                y + height
-            )?;
+            let y = if self.look.shows(step) { y + height } else { y };
+            writeln!(out, "<rect class=\"chapter\" x=\"0\" y=\"{y}\" width=\"100%\" height=\"{height}\"/>")?;
+        }
+        if !self.look.shows(step) {
+            return Ok(());
         }
         writeln!(
             out,
@@ -240,8 +259,11 @@ impl Drawing<'_> {
         let class = if is_duplicate(model, step) { "arrow again" } else { "arrow" };
         let route = match model.sending_step(step).zip(model.ends(message).0) {
             Some((sent, from)) => {
-                let between = (sent + 1..step).filter_map(|other| self.point(other));
-                Route::around((look.x(self.lane(from)), look.y(model, sent)), to, between, look)
+                let between =
+                    (sent + 1..step).filter(|other| look.shows(*other)).filter_map(|other| self.point(other));
+                // A folded step lies between two rows.
+                let y = look.y(model, sent) - if look.shows(sent) { 0 } else { look.row / 2 };
+                Route::around((look.x(self.lane(from)), y), to, between, look)
             }
             // The sender is not a node of this system, or the trace does not have the send.
             None => Route::straight((to.0.saturating_sub(look.spacing / 2), to.1), to),
@@ -301,11 +323,11 @@ impl Drawing<'_> {
             write!(out, "{}", Sign { event: &happened.event, failed: happened.fault.is_some(), x, y })?;
         }
         if look.labels {
-            let (x, y) = (look.lanes_width(model) + 6, y + 4);
+            let (x, y) = (look.lanes_width() + 6, y + 4);
             write!(
                 out,
                 "<text class=\"label\" x=\"{x}\" y=\"{y}\">{}</text>",
-                Escaped(&label(model, step).text())
+                Escaped(&label(model, step, usize::MAX).text())
             )?;
             if let Some(name) = model.title_after(step) {
                 let (name, y) = (Line::plain(name).fit(LABEL_MAX, "…").text(), y + look.row);

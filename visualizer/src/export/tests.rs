@@ -42,7 +42,7 @@ fn the_picture_has_every_character_of_the_screen_in_its_place() {
     for (name, file) in samples() {
         let svg = exported(file.clone(), Format::Screen);
         let xml = roxmltree::Document::parse(&svg).unwrap();
-        let mut rows = vec![vec![' '; 110]; 34];
+        let mut rows = vec![vec![' '; 90]; 29];
         for text in xml.descendants().filter(|n| n.has_tag_name("text")) {
             let pixels = |name| text.attribute(name).unwrap().parse::<usize>().unwrap();
             let (column, row) = ((pixels("x") - 14) / 9, (pixels("y") - 14) / 17);
@@ -54,7 +54,7 @@ fn the_picture_has_every_character_of_the_screen_in_its_place() {
         let drawn: String =
             rows.iter().map(|row| format!("{}\n", String::from_iter(row).trim_end())).collect();
         let session = crate::session::Session::new(Model::new(file), Some("demo.json".into()));
-        assert_eq!(drawn, crate::screenshot(session, 110, 34, &["4"]), "{name}");
+        assert_eq!(drawn, crate::screenshot(session, 90, 29, &[]), "{name}");
     }
 }
 

@@ -38,8 +38,11 @@ fn wrapped(line: &Line, target: Option<Target>, style: RowStyle) -> Vec<Row> {
 /// The rule that a step breaks, the step in which its message was sent or its timer was set, and earlier arrivals of the message. At the
 /// start, the events of earlier stages. Then its time.
 pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
-    let wrong = model.file().wrong_step().filter(|wrong| step > 0 && wrong.event == model.number(step));
-    let wrong = wrong.map(|wrong| Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)));
+    let first = model.file().wrong_step().map(|wrong| ("first wrong step", wrong));
+    let others = model.file().other_breaches().into_iter().map(|breach| ("another wrong step", breach));
+    let wrong =
+        first.into_iter().chain(others).find(|(_, wrong)| step > 0 && wrong.event == model.number(step));
+    let wrong = wrong.map(|(name, wrong)| Line::of(Role::Bad, format!("{name}: {}", wrong.reason)));
     let stage = model.title_of(step).map(|name| Line::of(Role::Dim, format!("stage: {name}")));
     let mut rows: Vec<Row> = wrong.iter().chain(&stage).flat_map(|line| wrapped(line, None, style)).collect();
     rows.extend(source(model, step, style));

@@ -27,29 +27,6 @@ fn act(session: &mut Session, action: Action, argument: &str) {
 }
 
 #[test]
-fn why_points_at_the_lost_promise() {
-    let mut session = session(sample::demo());
-    insta::assert_snapshot!(text(&mut session, Panel::Why, 60));
-    let strip = why_strip(&mut session, RowStyle::new(78));
-    insta::assert_snapshot!(strip.iter().map(Line::text).collect::<Vec<_>>().join("\n"));
-}
-
-/// The votes and the two leaders; the design lacks the fields that the predicate blames.
-#[test]
-fn why_shows_both_votes() {
-    let mut session = session(sample::double_vote());
-    insta::assert_snapshot!(text(&mut session, Panel::Why, 60));
-    let strip = why_strip(&mut session, RowStyle::new(78));
-    insta::assert_snapshot!(strip.iter().map(Line::text).collect::<Vec<_>>().join("\n"));
-}
-
-#[test]
-fn why_shows_both_commits() {
-    let mut session = session(sample::different_entries());
-    insta::assert_snapshot!(text(&mut session, Panel::Why, 60));
-}
-
-#[test]
 fn pending_lists_possible_events() {
     let mut session = session(sample::demo());
     act(&mut session, Action::Go, "8");
@@ -100,7 +77,7 @@ fn the_title_says_which_steps_repeat() {
     (file.verdict.kind, file.verdict.round) = ("livelock".to_owned(), 2);
     file.predicates.clear();
     let title = title(&session(file), RowStyle::new(100)).text();
-    assert!(title.ends_with("repeat forever "), "{title}");
+    assert!(title.contains("steps 4 to 5 repeat forever"), "{title}");
 }
 
 /// The other lines show no broken invariant then.
@@ -111,7 +88,7 @@ fn the_title_says_that_a_goal_was_not_found() {
     (file.verdict.kind, file.verdict.name) = ("goal-not-found".to_owned(), goal.name.clone());
     file.steps.truncate(10);
     let title = title(&session(file), RowStyle::new(100)).text();
-    assert!(title.ends_with(" goal not found "), "{title}");
+    assert!(title.contains("✗ goal not found"), "{title}");
 }
 
 #[test]

@@ -12,7 +12,7 @@ pub enum Panel {
     State,
     /// The possible events.
     Pending,
-    /// The explanation of a predicate.
+    /// The explanation of the failure.
     Why,
     /// Everything about one step.
     Step,
@@ -38,7 +38,7 @@ impl Panel {
             Self::Trace => "Trace",
             Self::State => "State",
             Self::Pending => "Pending",
-            Self::Why => "Why",
+            Self::Why => "Explanation",
             Self::Step => "Step",
             Self::Notes => "Notes",
             Self::Tree => "Tree",
@@ -123,7 +123,7 @@ pub enum Action {
     CloseAll,
     /// Compares with another step.
     Compare,
-    /// Explains the next predicate.
+    /// Selects the next predicate.
     NextPredicate,
     /// Draws the trace in another way.
     View,
@@ -322,9 +322,9 @@ pub(crate) const EDIT: &str = "edit";
 
 /// The table. The keys of a panel come before those for everywhere.
 pub const TABLE: &[Entry] = &[
-    entry(A::Next, "next", &[".", "Right"], "next step", Number("COUNT"), |s, n| s.step_by(true, n)),
-    entry(A::Previous, "back", &[",", "Left"], "previous step", Number("COUNT"), |s, n| s.step_by(false, n)),
-    entry(A::Go, "go", &["g"], "go to the first step; 12g goes to step 12", Number("STEP"), S::go),
+    entry(A::Next, "next", &["Right", "Space", "."], "next step", Number("COUNT"), |s, n| s.step_by(true, n)),
+    entry(A::Previous, "back", &["Left", ","], "previous step", Number("COUNT"), |s, n| s.step_by(false, n)),
+    entry(A::Go, "go", &["g"], "go to a step by its number", Number("STEP"), S::go),
     entry(A::Last, "last", &["G", "End"], "last step", None, |s, _| s.visit(s.model.len())),
     entry(A::First, "first", &["Home"], "first step", None, |s, _| s.visit(0)),
     entry(A::Violation, "violation", &["v"], "first violation", None, |s, _| {
@@ -332,7 +332,9 @@ pub const TABLE: &[Entry] = &[
     }),
     entry(A::Walk, "walk", &["w"], "go to the cause of this step", None, |s, _| s.walk()),
     entry(A::Chain, "chain", &["W"], "the whole chain of causes", None, |s, _| s.chain()),
-    entry(A::Show(Panel::Why), "why", &["4"], "why the property fails", None, |s, _| s.show(Panel::Why, "")),
+    entry(A::Show(Panel::Why), "why", &["4"], "the explanation of the failure", None, |s, _| {
+        s.show(Panel::Why, "")
+    }),
     entry(A::Show(Panel::State), "state", &["2"], "state of the nodes", Optional("NODE"), |s, node| {
         s.show(Panel::State, node)
     }),
@@ -523,7 +525,7 @@ pub const TABLE: &[Entry] = &[
     entry(A::ShowDelivered, "show-delivered", &["A"], "show or hide delivered messages", None, |s, _| {
         s.show_delivered()
     }),
-    in_state(A::Toggle, "toggle", &["Space"], "open or close", |s, _| s.toggle()),
+    in_state(A::Toggle, "toggle", &["Ctrl-Space"], "open or close", |s, _| s.toggle()),
     in_state(A::Open, "open", &["l"], "open, or go in", |s, _| s.open()),
     in_state(A::Close, "close", &["h"], "close, or go out", |s, _| s.close()),
     in_state(A::OpenAll, "open-all", &["E"], "open everything below", |s, _| s.open_all()),
@@ -534,9 +536,9 @@ pub const TABLE: &[Entry] = &[
     screen(A::PageDown, "page-down", &["Ctrl-d", "PageDown"], "half a page down", None),
     screen(A::PageUp, "page-up", &["Ctrl-u", "PageUp"], "half a page up", None),
     screen(A::Enter, "enter", &["Enter"], "go to the step or field of the row", None),
-    screen(A::NextPanel, "next-panel", &["Tab"], "next panel", None),
-    screen(A::PreviousPanel, "previous-panel", &["Shift-Tab"], "previous panel", None),
-    screen(A::Zoom, "zoom", &["z"], "this panel on the whole screen, or not", None),
+    screen(A::NextPanel, "next-panel", &["Tab"], "next pane", None),
+    screen(A::PreviousPanel, "previous-panel", &["Shift-Tab"], "previous pane", None),
+    screen(A::Zoom, "zoom", &["z"], "the diagram or the pane on the whole screen, or not", None),
     screen(A::CopyStep, "copy-step", &["y"], "copy this step as text", None),
     screen(A::CopyValue, "copy-value", &["V"], "copy the value of the row", None),
     screen(A::CopyPath, "copy-path", &["p"], "copy the name of the field", None),
@@ -548,7 +550,7 @@ pub const TABLE: &[Entry] = &[
     screen(A::Mouse, "mouse", &["F2"], "leave the mouse to the terminal, or take it", None),
     screen(A::Redraw, "redraw", &["Ctrl-l"], "draw everything again", None),
     screen(A::Suspend, "suspend", &["Ctrl-z"], "back to the shell for a while", None),
-    screen(A::Back, "escape", &["Esc"], "leave a mode, a search, a highlight", None),
+    screen(A::Back, "escape", &["Esc"], "close the pane; leave a mode, a search, a highlight", None),
     entry(A::Quit, "quit", &["q", "Ctrl-c"], "quit", None, |_, _| Ok(Done { quit: true, ..Done::default() })),
 ];
 

@@ -93,7 +93,8 @@ impl Session {
                 },
             )?
         };
-        let message = format!("now explaining `{}`", self.model.title(&rows[next]));
+        let truth = rows[next].holds(self.step()).map_or("not known".to_owned(), |holds| holds.to_string());
+        let message = format!("`{}` is {truth} here", self.model.title(&rows[next]));
         self.cursor.predicate = next;
         Ok(Done::message(message))
     }

@@ -80,7 +80,7 @@ pub struct Cursor {
     pub field: Option<Field>,
     /// The panel that is looked at.
     pub panel: Panel,
-    /// The predicate that is explained.
+    /// The predicate whose changes `{` and `}` visit.
     pub predicate: usize,
 }
 
@@ -100,9 +100,13 @@ impl Done {
 }
 
 impl Session {
-    /// Begins at the first wrong step, or else at the violation.
+    /// Begins at the event that the explanation names, or else at the violation.
     pub fn new(model: Model, path: Option<PathBuf>) -> Self {
-        let step = model.opening_step();
+        let named = Explanation::of(&model).and_then(|explanation| explanation.event);
+        let step = named
+            .map(|event| model.step_called(event))
+            .filter(|step| *step > 0)
+            .unwrap_or_else(|| model.opening_step());
         let node = model.acting(step).or_else(|| model.lanes().first().copied()).unwrap_or_default();
         Self {
             notebook: Notebook::new(&model, path),
@@ -179,10 +183,14 @@ impl Session {
 
     /// The steps that stand out in the drawing of the trace.
     pub fn marks(&mut self) -> Marks {
-        let wrong = self.wrong_step();
-        let blamed = self.why().blamed.iter().map(|blamed| blamed.since).filter(|step| *step > 0);
-        let blamed = blamed.chain(wrong).collect();
         let file = self.model.file();
+        let named = self.explanation().and_then(|explanation| explanation.event);
+        let breaches = file.other_breaches().into_iter().map(|breach| breach.event);
+        let blamed = breaches
+            .chain(named)
+            .map(|event| self.model.step_called(event))
+            .filter(|step| *step > 0)
+            .collect();
         Marks {
             selected: self.step(),
             highlighted: self.display.highlight.map(|highlight| match highlight {

@@ -1,7 +1,6 @@
 //! The effects of keys and clicks: a session with the state of the screen, such as cursors, prompts and the help.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use crossterm::event::{KeyEvent, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Rect;
@@ -11,7 +10,7 @@ use super::prompt::{Prompt, Typed};
 use super::{Options, Theme, keys};
 use crate::panels::{self, Row, RowStyle, Signs, Target};
 use crate::plain;
-use crate::session::action::{Action, Argument, EDIT, Entry, Panel, entry_of, of_key, of_name};
+use crate::session::action::{Action, Argument, EDIT, Entry, Panel, SOURCE, entry_of, of_key, of_name};
 use crate::session::{Done, Drawing, Session};
 
 /// A request to the terminal.
@@ -42,28 +41,11 @@ pub(super) enum Hit {
     Panel(Panel),
 }
 
-/// The time in which a key may follow its number. After it, the number was that of a panel.
-const COUNT_WAITS: Duration = Duration::from_secs(2);
-
-/// The number that was typed before a key.
-#[derive(Clone, Debug)]
-struct Count {
-    digits: String,
-    /// The panel from before its first digit.
-    panel: Panel,
-    /// The panel beside the trace then.
-    side: Panel,
-    /// Whether the source pane was shown then.
-    source: bool,
-    /// When its last digit was typed.
-    typed: Instant,
-}
-
 /// The viewer.
 pub(super) struct App {
     pub(super) session: Session,
     pub(super) options: Options,
-    /// The panel beside the trace.
+    /// The panel in the pane.
     pub(super) side: Panel,
     pub(super) zoomed: bool,
     /// The last message, and whether it is an error.
@@ -80,7 +62,6 @@ pub(super) struct App {
     pub(super) hits: Vec<(Rect, Hit)>,
     /// The size of each panel when it was drawn.
     pub(super) sizes: BTreeMap<Panel, (usize, usize)>,
-    count: Option<Count>,
     /// The action that waits for the lab's code, with its argument.
     deferred: Option<(&'static Entry, String)>,
     effects: Vec<Effect>,
@@ -110,7 +91,6 @@ impl App {
             hits: Vec::new(),
             sizes: BTreeMap::new(),
             top: (0, 0),
-            count: None,
             deferred: None,
             effects: Vec::new(),
             printed: Vec::new(),
@@ -129,12 +109,6 @@ impl App {
 
     pub(super) fn printed(self) -> Vec<String> {
         self.printed
-    }
-
-    /// The number that is being typed.
-    pub(super) fn count(&self) -> &str {
-        let waits = |count: &&Count| count.typed.elapsed() < COUNT_WAITS;
-        self.count.as_ref().filter(waits).map_or("", |count| &count.digits)
     }
 
     pub(super) fn key(&mut self, key: &KeyEvent) {
@@ -177,42 +151,13 @@ impl App {
             }
             return;
         }
-        let count = self.count.take().filter(|count| count.typed.elapsed() < COUNT_WAITS);
-        if key.len() == 1 && key.chars().all(|c| c.is_ascii_digit()) && (key != "0" || count.is_some()) {
-            // A digit is the number of a panel, or the beginning of the number of a step if `g` or `=` follows.
-            let source = count.as_ref().map_or(self.session.source.shown, |count| count.source);
-            let (mut digits, panel, side) = count.map_or_else(
-                || (String::new(), self.session.cursor.panel, self.side),
-                |count| (count.digits, count.panel, count.side),
-            );
-            if let Some(panel) = key.parse().ok().and_then(|n: usize| Panel::ALL.get(n.wrapping_sub(1))) {
-                self.focus(*panel);
-                self.session.source.shown &= *panel != Panel::Step;
-            } else if let Some(source) = of_key(key, panel) {
-                self.act(source, "");
-                self.offsets.remove(&Panel::Step);
-            }
-            digits.push_str(key);
-            if digits.len() <= 9 {
-                self.count = Some(Count { digits, panel, side, source, typed: Instant::now() });
-            }
-            self.message = None;
-            return;
-        }
         let key = match key {
             "n" if self.options.dslabs_keys => ".",
             "p" if self.options.dslabs_keys => ",",
             key => key,
         };
-        let entry = of_key(key, self.session.cursor.panel);
-        let mut argument = String::new();
-        if let (Some(count), Some(Action::Go | Action::Compare)) = (count, entry.map(|entry| entry.action)) {
-            (self.session.cursor.panel, self.side) = (count.panel, count.side);
-            self.session.source.shown = count.source;
-            argument = count.digits;
-        }
-        match entry {
-            Some(entry) => self.act(entry, &argument),
+        match of_key(key, self.session.cursor.panel) {
+            Some(entry) => self.act(entry, ""),
             None => self.message = Some((format!("`{key}` does nothing here; `?` lists what does"), true)),
         }
     }
@@ -246,7 +191,8 @@ impl App {
 
     /// Performs an action, or asks for its argument.
     pub(super) fn act(&mut self, entry: &'static Entry, argument: &str) {
-        let asks = matches!(entry.argument, Argument::Text(_)) || entry.action == Action::Command;
+        let asks = matches!(entry.argument, Argument::Text(_))
+            || matches!(entry.action, Action::Command | Action::Go);
         if asks && argument.is_empty() && self.session.can(entry).is_ok() {
             self.message = None;
             self.prompt = Some(Prompt::new(entry.action));
@@ -284,6 +230,9 @@ impl App {
             self.focus(Panel::Pending);
             self.say(format!("choose an event with j and k, then press {} again", entry.keys[0]));
             return;
+        }
+        if entry.name == SOURCE {
+            self.offsets.remove(&Panel::Step);
         }
         let done = self.session.act(entry, argument);
         self.done(done);
@@ -656,16 +605,6 @@ impl App {
                 self.session.cursor.panel = before;
             }
             _ => {}
-        }
-    }
-}
-
-#[cfg(test)]
-impl App {
-    /// Pretends that so much time has passed since the last key.
-    pub(super) fn wait(&mut self, time: Duration) {
-        if let Some(count) = &mut self.count {
-            count.typed -= time;
         }
     }
 }

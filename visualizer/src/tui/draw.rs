@@ -8,13 +8,13 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::symbols::{Marker, border};
 use ratatui::widgets::canvas::{Canvas, Line as CanvasLine};
-use ratatui::widgets::{Block, Clear, Widget};
+use ratatui::widgets::{Block, Clear};
 use trace::model::line::{Line, Role};
 use trace::model::picture::Room;
 use trace::model::spacetime::{self, Diagram, Layout};
 
 use super::app::{App, Hit};
-use super::places::{HEIGHT_MIN, Places, WIDTH_MIN, Wishes};
+use super::places::{self, HEIGHT_MIN, Opened, Places, WIDTH_MIN};
 use crate::panels;
 use crate::session::Drawing;
 use crate::session::action::{Panel, entry_of};
@@ -24,22 +24,11 @@ const ASCII_BORDER: border::Set<'_> = border::Set {
     top_right: "+",
     bottom_left: "+",
     bottom_right: "+",
-    vertical_left: "|",
-    vertical_right: "|",
-    horizontal_top: "-",
-    horizontal_bottom: "-",
-};
-
-const ASCII_FOCUS: border::Set<'_> = border::Set {
     vertical_left: "#",
     vertical_right: "#",
     horizontal_top: "=",
     horizontal_bottom: "=",
-    ..ASCII_BORDER
 };
-
-/// The width of a screen from which the source pane shares it with other panels.
-const CODE_COLUMNS: u16 = 120;
 
 /// The marks of a step for which the diagram always has room, so that its lanes seldom move.
 const MARKS_MIN: usize = 3;
@@ -48,60 +37,42 @@ const MARKS_MIN: usize = 3;
 pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
     app.hits.clear();
-    let (panel, side, zoomed) = (app.session.cursor.panel, app.side, app.zoomed);
-    let predicates = app.session.model().predicates().len();
-    // The answer says more about the finding than the short explanation does.
-    let is_answered = app.session.cursor.predicate == 0 && app.session.wrong_step().is_some();
-    let explained = app.session.explains() && !is_answered;
-    // Code and prints need whole lines, which a narrow screen has only for one panel.
-    let reads = panel == Panel::Step && app.session.source.shown;
-    let zoomed = zoomed || (reads && area.width < CODE_COLUMNS);
-    let (width, (lines, nodes)) = (usize::from(area.width), Wishes::limits(area.height));
+    let width = usize::from(places::main_width(area));
+    let (lines, nodes) = places::limits(area.height);
     let answer = panels::answer(&app.session, app.row_style(width), lines);
-    let room = Room { width: width.saturating_sub(1), nodes };
+    let room = Room { width, nodes };
     let picture = if nodes > 0 { app.session.model().picture(app.session.step(), room) } else { Vec::new() };
-    let (session, file) = (&app.session, app.session.model().file());
-    let has_notes = !(session.notebook.watches.is_empty() && file.notes.is_empty() && file.marks.is_empty());
-    let filled = [
-        (Panel::Why, session.explains()),
-        (Panel::Notes, has_notes),
-        (Panel::Tree, session.branches().len() > 1),
-    ];
-    let empty =
-        Vec::from_iter(filled.into_iter().filter(|(_, is_filled)| !is_filled).map(|(panel, _)| panel));
-    let wishes =
-        Wishes { answer: answer.len(), picture: picture.len(), predicates, explained, empty: &empty };
-    let Some(places) = Places::new(area, panel, side, zoomed, wishes) else {
+
+    let opened = Opened { focus: app.session.cursor.panel, pane: app.side, is_zoomed: app.zoomed };
+    let Some(places) = Places::new(area, opened, answer.len(), picture.len()) else {
         let text =
             format!("terminal too small: {}x{}, need {WIDTH_MIN}x{HEIGHT_MIN}", area.width, area.height);
         put(app, frame.buffer_mut(), area, 0, &Line::plain(text));
         return;
     };
-    let moment = panels::moment(&app.session, app.row_style(width)).to_vec();
+
     let title = panels::title(&app.session, app.row_style(places.title.width.into()));
-    let strip = app.row_style(places.strip.width.into());
-    let strip = panels::strip(&app.session, strip, places.strip.height.into());
     put(app, frame.buffer_mut(), places.title, 0, &title);
-    let picture = Vec::from_iter(picture.into_iter().map(|line| Line::plain(" ").joined(line)));
-    for (lines, place) in
-        [(answer, places.answer), (strip, places.strip), (moment, places.moment), (picture, places.picture)]
-    {
+    let below = ruled(app, frame.buffer_mut(), places.picture, Line::new());
+    for (lines, place) in [(answer, places.answer), (picture, below)] {
         for (i, line) in lines.iter().enumerate() {
             put(app, frame.buffer_mut(), place, i, line);
         }
     }
-    tabs(app, frame.buffer_mut(), &places);
-    for (panel, rect) in &places.panels {
-        let inner = framed(app, frame.buffer_mut(), *panel, *rect, places.framed);
-        app.sizes.insert(*panel, (inner.width.into(), inner.height.into()));
-        app.hits.push((*rect, Hit::Panel(*panel)));
-        match panel {
-            Panel::Trace if app.session.display.drawing == Drawing::Overview => overview(app, frame, inner),
-            Panel::Trace => trace(app, frame.buffer_mut(), inner),
-            panel => rows(app, frame.buffer_mut(), *panel, inner, places.framed),
+
+    if !places.diagram.is_empty() {
+        let inner = ruled(app, frame.buffer_mut(), places.diagram, Line::plain(about_diagram(app)));
+        app.sizes.insert(Panel::Trace, (inner.width.into(), inner.height.into()));
+        app.hits.push((places.diagram, Hit::Panel(Panel::Trace)));
+        match app.session.display.drawing {
+            Drawing::Overview => overview(app, frame, inner),
+            Drawing::Rows | Drawing::Lanes => trace(app, frame.buffer_mut(), inner),
         }
     }
-    why(app, frame.buffer_mut(), places.why);
+    if !places.pane.is_empty() {
+        pane(app, frame.buffer_mut(), places.pane);
+    }
+
     footer(app, frame, places.footer);
     if app.palette.is_some() {
         palette(app, frame, area);
@@ -136,6 +107,9 @@ fn ascii(text: &str) -> String {
         '…' | '→' => '>',
         '–' => '-',
         '✓' => 'v',
+        '✗' => 'x',
+        '─' => '-',
+        '│' => '|',
         _ => '?',
     };
     text.chars().map(nearest).collect()
@@ -149,88 +123,58 @@ fn select(buffer: &mut Buffer, area: Rect, row: usize) {
     }
 }
 
-/// Draws the frame of a panel, and returns the area inside.
-fn framed(app: &App, buffer: &mut Buffer, panel: Panel, rect: Rect, framed: bool) -> Rect {
-    if !framed {
-        return rect;
-    }
-    let focused = app.session.cursor.panel == panel;
-    let set = match (app.options.ascii, focused) {
-        (true, false) => ASCII_BORDER,
-        (true, true) => ASCII_FOCUS,
-        (false, false) => border::PLAIN,
-        (false, true) => border::THICK,
-    };
-    let is_source = panel == Panel::Step && app.session.source.shown;
-    let (number, name) = if is_source { (8, "Source") } else { (panel.number(), panel.name()) };
-    let mut title = if focused { format!(" [{number}] {name} ") } else { format!(" {number} {name} ") };
-    title.push_str(&about(app, panel));
-    let title = Line::plain(title).fit(usize::from(rect.width.saturating_sub(4)), ">").text();
-    let style = app.options.theme.style(if focused { Role::Strong } else { Role::Dim });
-    let block = Block::bordered().border_set(set).title(title).border_style(style).title_style(style);
-    let inner = block.inner(rect);
-    block.render(rect, buffer);
-    inner
+/// Draws a rule with a heading in the first line of an area, and returns the rest.
+fn ruled(app: &App, buffer: &mut Buffer, area: Rect, heading: Line) -> Rect {
+    let line = Line::of(Role::Dim, "─").joined(heading).with(Role::Dim, "─".repeat(area.width.into()));
+    put(app, buffer, area, 0, &line);
+    Rect { y: area.y + 1, height: area.height.saturating_sub(1), ..area }
 }
 
-/// The text beside the name of a panel.
-fn about(app: &App, panel: Panel) -> String {
+/// The ways in which the diagram differs from the usual one.
+fn about_diagram(app: &App) -> String {
     let session = &app.session;
-    match panel {
-        Panel::Trace => {
-            let view = match session.display.drawing {
-                Drawing::Rows => "",
-                Drawing::Lanes => "lanes ",
-                Drawing::Overview => "overview ",
-            };
-            let filter = session.filter().map_or(String::new(), |query| format!("only {} ", query.text()));
-            let lit = if session.display.highlight.is_some() { "lit: Esc " } else { "" };
-            let folded = match session.folded().len() {
-                0 => String::new(),
-                count => format!("{count} folded: F "),
-            };
-            format!("{view}{filter}{folded}{lit}")
-        }
-        Panel::Pending | Panel::Step => format!("at {} ", session.model().number(session.step())),
-        Panel::State if session.display.folds.hide_unchanged => "changes only ".to_owned(),
-        Panel::Tree if session.is_compared() => "compared ".to_owned(),
-        Panel::State | Panel::Why | Panel::Notes | Panel::Tree => String::new(),
-    }
+    let view = match session.display.drawing {
+        Drawing::Rows => None,
+        Drawing::Lanes => Some("lanes".to_owned()),
+        Drawing::Overview => Some("overview".to_owned()),
+    };
+    let filter = session.filter().map(|query| format!("only {}", query.text()));
+    let folded =
+        Some(session.folded().len()).filter(|count| *count > 0).map(|count| format!("{count} folded: F"));
+    let lit = session.display.highlight.map(|_| "lit: Esc".to_owned());
+    [view, filter, folded, lit].into_iter().flatten().map(|text| format!(" {text} ")).collect()
 }
 
-/// The names of the panels that share a place.
-fn tabs(app: &mut App, buffer: &mut Buffer, places: &Places) {
-    let rect = places.tabs;
-    if rect.height == 0 {
-        return;
+/// The pane, below the names of its panels.
+fn pane(app: &mut App, buffer: &mut Buffer, area: Rect) {
+    let shown = app.side;
+    app.hits.push((area, Hit::Panel(shown)));
+    for y in (area.y..area.bottom()).filter(|_| area.x > 0) {
+        put(app, buffer, Rect::new(area.x - 1, y, 1, 1), 0, &Line::of(Role::Dim, "│"));
     }
-    let alone = places.panels.len() == 1;
-    let last = places.panels.last().map(|(panel, _)| *panel);
-    let shared: Vec<Panel> = Panel::ALL
-        .into_iter()
-        .filter(|panel| alone || !places.shows(*panel) || Some(*panel) == last)
-        .collect();
+
     // The first few have their names, as far as there is room, and the others their numbers.
-    let text = |place: usize, named: usize| {
-        let panel = shared[place];
-        match (Some(panel) == last, place < named) {
-            (true, _) => format!("[{} {}]", panel.number(), panel.name()),
-            (false, true) => format!(" {} {} ", panel.number(), panel.name()),
-            (false, false) => format!(" {} ", panel.number()),
-        }
+    let panels = &Panel::ALL[1..];
+    let text = |place: usize, named: usize| match panels[place] {
+        Panel::Step if shown == Panel::Step && app.session.source.shown => "[8 Source]".to_owned(),
+        panel if panel == shown => format!("[{} {}]", panel.number(), panel.name()),
+        panel if place < named => format!(" {} {} ", panel.number(), panel.name()),
+        panel => format!(" {} ", panel.number()),
     };
-    let wide = |named: usize| (0..shared.len()).map(|place| text(place, named).len()).sum::<usize>();
-    let named = (0..=shared.len()).rfind(|named| wide(*named) <= usize::from(rect.width)).unwrap_or(0);
-    let mut line = Line::new();
-    for (place, &panel) in shared.iter().enumerate() {
-        let start = line.width();
-        line.push(if Some(panel) == last { Role::Key } else { Role::Plain }, text(place, named));
-        let (x, width) =
-            (u16::try_from(start).unwrap_or(u16::MAX), u16::try_from(line.width() - start).unwrap_or(0));
-        let tab = Rect { x: rect.x.saturating_add(x), width, ..rect };
-        app.hits.push((tab.intersection(rect), Hit::Panel(panel)));
+    let texts = |named: usize| Vec::from_iter((0..panels.len()).map(|place| text(place, named)));
+    let named = (0..=panels.len()).rfind(|named| texts(*named).concat().len() < usize::from(area.width));
+
+    let mut tabs = Line::new();
+    for (panel, text) in panels.iter().zip(texts(named.unwrap_or(0))) {
+        let [x, width] =
+            [tabs.width() + 1, text.len()].map(|columns| u16::try_from(columns).unwrap_or_default());
+        app.hits.push((Rect::new(area.x + x, area.y, width, 1).intersection(area), Hit::Panel(*panel)));
+        tabs.push(if *panel == app.session.cursor.panel { Role::Key } else { Role::Plain }, text);
     }
-    put(app, buffer, rect, 0, &line.fit(rect.width.into(), ">"));
+
+    let inner = ruled(app, buffer, area, tabs);
+    app.sizes.insert(shown, (inner.width.into(), inner.height.into()));
+    rows(app, buffer, shown, inner);
 }
 
 /// The first row to show so that `selected` is in sight.
@@ -348,13 +292,13 @@ fn is_change(line: &Line) -> bool {
     first.is_some_and(|span| matches!(span.role, Role::Added | Role::Removed | Role::Changed))
 }
 
-fn rows(app: &mut App, buffer: &mut Buffer, panel: Panel, inner: Rect, framed: bool) {
+fn rows(app: &mut App, buffer: &mut Buffer, panel: Panel, inner: Rect) {
     let rows = app.rows(panel);
     let cursor = app.cursor(panel, &rows);
     let focused = app.session.cursor.panel == panel;
     let mut height = usize::from(inner.height);
-    // Without a frame, the last row says how much more there is.
-    let counted = !framed && rows.len() > height && height >= 4;
+    // The last row says how much more there is.
+    let counted = rows.len() > height && height >= 4;
     if counted {
         height -= 1;
     }
@@ -377,7 +321,7 @@ fn rows(app: &mut App, buffer: &mut Buffer, panel: Panel, inner: Rect, framed: b
             (above, 0) => format!("{above} above"),
             (above, below) => format!("{above} above, {below} more"),
         };
-        put(app, buffer, inner, height, &Line::of(Role::Dim, format!("  {text}: Ctrl-d, Ctrl-u")));
+        put(app, buffer, inner, height, &Line::of(Role::Dim, format!("  {text}: PageDown, PageUp")));
     }
     for (i, row) in rows.iter().enumerate().skip(first).take(height) {
         put(app, buffer, inner, i - first, &row.line);
@@ -385,69 +329,32 @@ fn rows(app: &mut App, buffer: &mut Buffer, panel: Panel, inner: Rect, framed: b
         app.hits.push((Rect { y, height: 1, ..inner }, Hit::Row(panel, i)));
         if Some(i) == cursor && focused {
             select(buffer, inner, i - first);
-            if framed && inner.x > 0 && buffer.area.contains((inner.x - 1, y).into()) {
-                buffer.set_string(inner.x - 1, y, ">", app.options.theme.style(Role::Strong));
-            }
-        }
-    }
-    if rows.len() > first + height && framed && inner.width > 10 && inner.height > 1 {
-        let more = format!(" {} more ", rows.len() - first - height);
-        let x = inner.x + inner.width.saturating_sub(u16::try_from(more.len()).unwrap_or_default());
-        let y = inner.y + inner.height;
-        if buffer.area.contains((x, y).into()) {
-            buffer.set_stringn(x, y, more, inner.width.into(), app.options.theme.style(Role::Dim));
         }
     }
 }
 
-fn why(app: &mut App, buffer: &mut Buffer, rect: Rect) {
-    if rect.height == 0 {
-        return;
+/// The keys that matter most now.
+fn hints(app: &App) -> Vec<(&'static str, &'static str)> {
+    let session = &app.session;
+    let (sideways, upright) = if app.options.ascii { (",.", "jk") } else { ("←→", "↑↓") };
+    let mut hints = vec![(sideways, "step")];
+    match session.cursor.panel {
+        Panel::Trace => {
+            hints.push(("Enter", "details"));
+            hints.extend(session.explanation().map(|_| ("4", "explanation")));
+            hints.extend((session.is_live() || session.can_go_live()).then_some(("3", "what if")));
+        }
+        Panel::Pending if session.is_live() || session.can_go_live() => {
+            hints.extend([(upright, "choose"), ("d", "do it"), ("Esc", "close")]);
+        }
+        Panel::Step if session.source.shown => {
+            hints.extend([("8", "next place"), ("O", "editor"), ("Esc", "close")])
+        }
+        _ => hints.extend([(upright, "scroll"), ("Tab", "next pane"), ("Esc", "close")]),
     }
-    let model = app.session.model();
-    let name = model.title(&model.predicates()[app.session.cursor.predicate]);
-    let mut inner = rect;
-    if rect.height >= 5 {
-        let set = if app.options.ascii { ASCII_BORDER } else { border::PLAIN };
-        let title =
-            Line::plain(format!(" Why?  {name} ")).fit(usize::from(rect.width.saturating_sub(4)), ">").text();
-        let style = app.options.theme.style(Role::Dim);
-        let block = Block::bordered().border_set(set).title(title).border_style(style);
-        inner = block.inner(rect);
-        block.render(rect, buffer);
-    }
-    let style = app.row_style(inner.width.into());
-    for (i, line) in panels::why_strip(&mut app.session, style).iter().enumerate() {
-        put(app, buffer, inner, i, line);
-    }
-    app.hits.push((rect, Hit::Panel(Panel::Why)));
+    hints.push(("q", "quit"));
+    hints
 }
-
-/// Hints, the most useful first; the last is never left out.
-const HINTS: [(&str, &str); 9] = [
-    (",.", "step"),
-    ("jk", "move"),
-    ("Enter", "go"),
-    ("4", "why"),
-    ("w", "cause"),
-    ("[ ]", "change"),
-    ("/", "find"),
-    ("v", "violation"),
-    (":", "command"),
-];
-
-/// Hints for a live session.
-const LIVE_HINTS: [(&str, &str); 9] = [
-    ("3", "pending"),
-    ("d", "do it"),
-    ("e", "preview"),
-    (",.", "step"),
-    ("B", "branch"),
-    ("S", "search"),
-    ("4", "why"),
-    ("o", "orders"),
-    (":", "command"),
-];
 
 /// The most lines of a message.
 const MESSAGE_LINES: usize = 5;
@@ -488,10 +395,6 @@ fn footer(app: &mut App, frame: &mut Frame<'_>, rect: Rect) {
         cursor = Some(line.width());
         line.push(Role::Plain, after);
         line = line.fit(width, ">");
-    } else if app.count().len() > 1 && app.message.is_none() {
-        line.push(Role::Strong, format!(" typed {}:", app.count()));
-        line.push(Role::Dim, " press g to go to that step");
-        line = line.fit(room, ">");
     } else if let Some(text) = app.session.busy() {
         line.push(Role::Strong, format!(" {text}"));
         line = line.fit(room, ">");
@@ -509,17 +412,8 @@ fn footer(app: &mut App, frame: &mut Frame<'_>, rect: Rect) {
             put(app, frame.buffer_mut(), over, i, &Line::of(role, format!(" {text}")).fit(width, ">"));
         }
     } else {
-        let mut hints = if app.session.is_live() { LIVE_HINTS } else { HINTS }.to_vec();
-        if app.session.source.shown {
-            hints.splice(1..1, [("8", "next place"), ("O", "editor")]);
-        } else if app.session.model().has_sites() {
-            hints.insert(4, ("8", "source"));
-        }
-        if app.session.can_go_live() {
-            hints.insert(1, ("d", "branch here"));
-        }
-        for (keys, what) in hints {
-            let hint = Line::of(Role::Strong, format!(" {keys}")).with(Role::Plain, format!(" {what} "));
+        for (keys, what) in hints(app) {
+            let hint = Line::of(Role::Strong, format!(" {keys}")).with(Role::Plain, format!(" {what}  "));
             if line.width() + hint.width() <= room {
                 line.append(hint);
             }
@@ -543,7 +437,7 @@ fn palette(app: &mut App, frame: &mut Frame<'_>, area: Rect) {
     let rect =
         Rect { x: area.x + mx, y: area.y + my, width: area.width - 2 * mx, height: area.height - 2 * my };
     frame.render_widget(Clear, rect);
-    let set = if app.options.ascii { ASCII_FOCUS } else { border::THICK };
+    let set = if app.options.ascii { ASCII_BORDER } else { border::THICK };
     let title = " Actions: type to filter, Enter runs one, Esc leaves ";
     let title = Line::plain(title).fit(usize::from(rect.width.saturating_sub(4)), ">").text();
     let block = Block::bordered().border_set(set).title(title);

@@ -9,6 +9,7 @@ use ratatui::buffer::Buffer;
 use trace::TraceFile;
 use trace::model::Model;
 use trace::sample;
+use trace::text::Explanation;
 
 use super::app::{App, Effect};
 use super::{Options, Theme, draw};
@@ -94,7 +95,7 @@ fn screens_at_every_size() {
 fn every_panel() {
     for panel in Panel::ALL {
         let mut app = app(sample::demo(), PLAIN);
-        press(&mut app, &format!("9 g {}", panel.number()));
+        press(&mut app, &format!("g 9 Enter {}", panel.number()));
         insta::assert_snapshot!(format!("panel_{}", panel.name().to_lowercase()), screen(&mut app, 80, 24));
     }
 }
@@ -167,78 +168,50 @@ fn help_search_filter_lanes_overview_and_prompt() {
     insta::assert_snapshot!("mistake", shown(":", Some("deliver 3")));
 }
 
-/// The demo's bug is an acceptor that promises number 2 and then accepts number 1. One key says so in words; two more
-/// show the step and the acceptor's fields side by side.
+/// The demo's bug is an acceptor that promises number 2 and then accepts number 1. The labels of two steps say so.
 #[test]
-fn the_cause_of_the_demo_is_found_within_six_keys() {
+fn the_cause_of_the_demo_is_on_one_screen() {
     let mut app = app(sample::demo(), PLAIN);
-    let keys = ["4", "Enter", "2"];
-    assert!(keys.len() <= 6);
-    // The first key.
-    app.press(keys[0]);
+    press(&mut app, "g 9 Enter");
     let text = screen(&mut app, 80, 24);
-    assert!(
-        text.contains("acceptor2: step 8 Prepare number=2")
-            && text.contains("(affects proposer2.decision), then step 9"),
-        "{text}"
-    );
-    for key in &keys[1..] {
-        app.press(key);
-        screen(&mut app, 80, 24);
-    }
-    let text = screen(&mut app, 80, 24);
-    assert_eq!(app.session.step(), 9);
-    assert!(text.contains("acceptor2: Acceptor  changed at 9"), "{text}");
-    let field = |name: &str| text.lines().find(|line| line.contains(name)).unwrap_or_default();
-    assert!(field("prepared ").contains("Some(2)"), "{text}");
-    assert!(field("accepted ").contains("None →") && text.contains("Some(Proposal {"), "{text}");
-    insta::assert_snapshot!(text);
-}
-
-/// Two leaders in one term, because a server voted for both. It opens at the second victory. One key says who voted twice;
-/// and two steps back is the second vote, with what it did to the voter one key away.
-#[test]
-fn the_cause_of_a_double_vote_is_found_within_six_keys() {
-    let mut app = app(sample::double_vote(), PLAIN);
-    let keys = ["4", "1", "k", "k", "5"];
-    assert!(keys.len() <= 6);
-    app.press(keys[0]);
-    insta::assert_snapshot!(screen(&mut app, 80, 24));
-    for key in &keys[1..] {
-        app.press(key);
-        screen(&mut app, 80, 24);
-    }
-    let text = screen(&mut app, 80, 24);
-    assert!(text.contains("4  server3 receives Vote"), "{text}");
-    assert!(text.contains("saved.vote  server2 → server1"), "{text}");
+    let row = |number: &str| {
+        text.lines().find(|line| line.trim_start_matches([' ', '>']).starts_with(number)).unwrap_or_default()
+    };
+    assert!(row("8 ").contains("promised: 2") && row("9 ").contains("accepted: A with number 1"), "{text}");
 }
 
 #[test]
-fn numbers_are_panels_until_they_are_counts() {
+fn the_explanation_is_the_printed_one_and_scrolls_to_its_end() {
+    let model = Model::whole(sample::explained());
+    let printed = Explanation::of(&model).unwrap().lines(Some(&model), 80);
+    let mut app = App::new(Session::new(model, None), PLAIN);
+    press(&mut app, "4");
+
+    let mut seen = String::new();
+    for _ in 0..printed.len() {
+        seen += &screen(&mut app, 80, 10);
+        press(&mut app, "Down");
+    }
+    assert!(printed.len() > 8);
+    for line in printed {
+        assert!(seen.contains(line.text().trim_end()), "{}", line.text());
+    }
+}
+
+#[test]
+fn a_digit_opens_a_panel_and_space_steps() {
     let mut app = app(sample::demo(), PLAIN);
-    press(&mut app, "3");
-    assert_eq!(app.session.cursor.panel, Panel::Pending);
-    press(&mut app, "Esc 3 Tab Shift-Tab 1 2 g");
-    assert_eq!((app.session.step(), app.session.cursor.panel), (12, Panel::Pending));
-    press(&mut app, "5 .");
-    assert_eq!((app.session.step(), app.session.cursor.panel), (13, Panel::Step), "a panel was meant");
-    press(&mut app, "2 4 . g");
-    assert_eq!((app.session.step(), app.session.cursor.panel), (0, Panel::Why));
-    press(&mut app, "Ctrl-o Ctrl-o Ctrl-n");
-    assert_eq!(app.session.step(), 14);
-    // Some time after the last digit, `g` means the first step.
-    press(&mut app, "2 3 5");
-    assert_eq!(app.count(), "235");
-    app.wait(std::time::Duration::from_secs(3));
-    assert_eq!(app.count(), "");
-    press(&mut app, "g");
-    assert_eq!((app.session.step(), app.session.cursor.panel), (0, Panel::Step));
-    press(&mut app, "1 4 g 9 =");
-    assert_eq!((app.session.step(), app.session.base_step()), (14, 9));
+    press(&mut app, "g 1 2 Enter");
+    assert_eq!((app.session.step(), app.session.cursor.panel), (12, Panel::Trace));
+    press(&mut app, "4 2 Space");
+    assert_eq!((app.session.step(), app.session.cursor.panel), (13, Panel::State));
+    press(&mut app, "Esc g Enter");
+    assert_eq!((app.session.step(), app.session.cursor.panel), (0, Panel::Trace));
+    press(&mut app, "Ctrl-o");
+    assert_eq!(app.session.step(), 13);
+    type_in_command(&mut app, "compare 9");
     type_in_command(&mut app, "4");
-    assert_eq!(app.session.step(), 4);
-    press(&mut app, "2 . 1 . 1 4 g");
-    assert_eq!((app.session.step(), app.side), (14, Panel::State), "the digit 4 named no panel");
+    assert_eq!((app.session.step(), app.session.base_step()), (4, 9));
 }
 
 fn type_in_command(app: &mut App, text: &str) {
@@ -307,7 +280,7 @@ fn changed_fields_are_never_cut() {
     let mut app = app(sample::double_vote(), PLAIN);
     press(&mut app, "2 k k");
     for (width, height) in [(80, 24), (60, 15), (60, 24)] {
-        press(&mut app, "1 . . , , 4 g 2");
+        press(&mut app, "1 . . , , g 4 Enter 2");
         let text = screen(&mut app, width, height);
         let words: String = text.split(|c: char| c.is_whitespace() || "│┃".contains(c)).collect();
         assert!(words.contains("server2") && words.contains("Some(server1)"), "{width}x{height}\n{text}");
@@ -319,14 +292,14 @@ fn changed_fields_are_never_cut() {
         text.contains("accept_acks") && text.contains("decision"),
         "it begins where something changed:\n{text}"
     );
-    assert!(text.contains(" more: Ctrl-d"), "{text}");
+    assert!(text.contains(" more: PageDown"), "{text}");
 }
 
 #[test]
 fn steps_and_fields_are_copied_and_printed() {
     let mut app = app(sample::demo(), PLAIN);
     screen(&mut app, 80, 24);
-    press(&mut app, "9 g L");
+    press(&mut app, "g 9 Enter L");
     assert_eq!(app.effects(), [Effect::Copy("cargo lab show traces/demo.json --step 9".to_owned())]);
     press(&mut app, "2 j j j p V");
     let copied = app.effects();
@@ -349,20 +322,21 @@ fn clicks_select_steps_rows_and_panels() {
     let row = text.lines().position(|line| line.contains(" 15 14")).unwrap();
     click(&mut app, 10, u16::try_from(row).unwrap(), down);
     assert_eq!(app.session.step(), 15);
-    let (row, line) = text.lines().enumerate().find(|(_, line)| line.contains("4 Why")).unwrap();
-    let column =
-        line.chars().collect::<String>().find("4 Why").map(|byte| line[..byte].chars().count()).unwrap();
-    let text = click(&mut app, u16::try_from(column).unwrap(), u16::try_from(row).unwrap(), down);
-    assert_eq!(app.session.cursor.panel, Panel::Why);
-    let row =
-        u16::try_from(text.lines().position(|line| line.contains("= acceptor2: step 8")).unwrap()).unwrap();
-    click(&mut app, 60, row, down);
-    click(&mut app, 60, row, down);
-    assert_eq!(app.session.step(), 9);
+    press(&mut app, "Enter");
+    let text = screen(&mut app, 80, 24);
+    let (row, line) = text.lines().enumerate().find(|(_, line)| line.contains("2 State")).unwrap();
+    let column = line.split("2 State").next().unwrap().chars().count();
+    click(&mut app, u16::try_from(column).unwrap(), u16::try_from(row).unwrap(), down);
+    assert_eq!(app.session.cursor.panel, Panel::State);
+
+    press(&mut app, "5");
+    let row = screen(&mut app, 80, 24).lines().position(|line| line.contains("step 14")).unwrap();
+    click(&mut app, 20, u16::try_from(row).unwrap(), down);
+    assert_eq!(app.session.step(), 14);
     press(&mut app, "1");
     screen(&mut app, 80, 24);
     click(&mut app, 5, 10, MouseEventKind::ScrollUp);
-    assert_eq!(app.session.step(), 8);
+    assert_eq!(app.session.step(), 13);
     click(&mut app, 200, 100, down);
 }
 
@@ -530,7 +504,7 @@ fn live_panels() {
     // Enter on a branch goes there.
     press(&mut app, "k k k k Enter");
     assert_eq!(app.session.model().branch(), "main");
-    press(&mut app, "g 3 j j x");
+    press(&mut app, "Home 3 j j x");
     insta::assert_snapshot!("live_pending_lost", screen(&mut app, 80, 24));
     assert_eq!(app.session.lost().len(), 1);
     press(&mut app, "? l o s e");

@@ -167,6 +167,7 @@ impl Page {
     /// Presses keys, named as in the browser: `w`, `ArrowRight`, `Escape`.
     pub(crate) fn press(&mut self, keys: &str) {
         for key in keys.split(' ') {
+            let key = if key == "Space" { " " } else { key };
             // The browser's own reactions, such as closing a dialog, depend on the number of a key.
             let (number, text) = match key {
                 "Escape" => (27, ""),

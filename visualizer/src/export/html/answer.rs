@@ -14,12 +14,13 @@ use super::super::markup::Escaped;
 use super::data::role;
 use super::source::Files;
 
-/// The room for a picture beside the diagram, in a window of 1,280 pixels.
-const ROOM: Room = Room { width: 78, nodes: 9 };
+/// The room for a picture below the diagram, in a window of 1,280 pixels.
+const ROOM: Room = Room { width: 96, nodes: 9 };
 /// The number of steps before and after the first one shown that have a picture.
 const AROUND: usize = 1_000;
-/// The width at which a source line is cut.
-const SOURCE_WIDTH: usize = 200;
+/// The width of the explanation, and the number of its remarks at the top of the page.
+const EXPLANATION_WIDTH: usize = 64;
+const REMARKS_MAX: usize = 2;
 
 /// Explains a trace, with the source lines that the page may contain.
 pub(super) fn explanation(model: &Model, files: &Files) -> Option<Explanation> {
@@ -33,18 +34,19 @@ pub(super) fn explanation(model: &Model, files: &Files) -> Option<Explanation> {
     Some(explanation)
 }
 
-/// The first source location, and the further sentences.
-pub(super) fn details(explanation: &Explanation, out: &mut Output) -> fmt::Result {
-    if let Some(place) = explanation.places.first().or(explanation.handler.as_ref()) {
-        let lines = [place.location(place.lead())].into_iter().chain(place.quoted());
-        pre("place", &Vec::from_iter(lines.map(|line| line.fit(SOURCE_WIDTH, "…"))), out)?;
-    }
-    explanation.remarks.iter().try_for_each(|remark| writeln!(out, "<p>{}</p>", Escaped(remark)))
+/// The diagnosis of a failure that has no wrong step.
+pub(super) fn diagnosis(explanation: &Explanation, out: &mut Output) -> fmt::Result {
+    let mut remarks = explanation.remarks.iter().filter(|_| explanation.rule.is_none()).take(REMARKS_MAX);
+    remarks.try_for_each(|remark| writeln!(out, "<p>{}</p>", Escaped(remark)))
 }
 
-/// The picture around the step at which the page opens, for readers without scripts.
-pub(super) fn still(model: &Model, out: &mut Output) -> fmt::Result {
-    pre("still", &model.picture_before(model.opening_step(), ROOM), out)
+/// The whole explanation, as tests print it. The script moves it into its panel.
+pub(super) fn whole(model: &Model, files: &Files, out: &mut Output) -> fmt::Result {
+    let lines = match explanation(model, files) {
+        Some(explanation) => explanation.lines(Some(model), EXPLANATION_WIDTH),
+        None => model.picture_before(model.len(), ROOM),
+    };
+    pre("explanation", &lines, out)
 }
 
 fn pre(id: &str, lines: &[Line], out: &mut Output) -> fmt::Result {
@@ -74,8 +76,8 @@ pub(super) struct Pictures {
     steps: Vec<Vec<usize>>,
 }
 
-pub(super) fn pictures(model: &Model) -> Pictures {
-    let (mut all, mut known, opening) = (Pictures::default(), BTreeMap::new(), model.opening_step());
+pub(super) fn pictures(model: &Model, opening: usize) -> Pictures {
+    let (mut all, mut known) = (Pictures::default(), BTreeMap::new());
     for step in 0..=model.len() {
         let picture = if step.abs_diff(opening) <= AROUND { model.picture(step, ROOM) } else { Vec::new() };
         let index = |line: &Line| {

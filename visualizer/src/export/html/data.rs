@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use trace::file::PredicateKind;
 use trace::model::Model;
 use trace::model::cause::Via;
 use trace::model::expression::Expression;
@@ -95,12 +94,9 @@ struct SearchedFacts(
 #[derive(Debug, Serialize)]
 struct Predicate {
     name: String,
-    kind: &'static str,
-    must: bool,
     /// A letter for each step: `t`, `f`, `?` if it failed, or a space if it was not evaluated.
     truth: String,
     flips: Vec<usize>,
-    why: Vec<PanelRow>,
 }
 
 /// A row of a panel: the indentation, pieces of text with their roles, and the step that it leads to.
@@ -156,8 +152,7 @@ pub(super) fn of<'a>(
 ) -> Data<'a> {
     let notes = PanelRow::all(&panels::rows(session, Panel::Notes, RowStyle::PAGE));
     let mut predicates = Vec::new();
-    for (place, row) in model.predicates().iter().enumerate() {
-        session.cursor.predicate = place;
+    for row in model.predicates() {
         let truth: String = row
             .truth
             .iter()
@@ -168,21 +163,7 @@ pub(super) fn of<'a>(
                 None => '?',
             })
             .collect();
-        let must = matches!(row.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
-        let kind = match row.kind {
-            PredicateKind::Invariant => "invariant",
-            PredicateKind::StepInvariant => "invariant of steps",
-            PredicateKind::Goal => "goal",
-            PredicateKind::Prune => "prune",
-        };
-        predicates.push(Predicate {
-            name: harmless(&model.title(row)),
-            kind,
-            must,
-            truth,
-            flips: row.flips(),
-            why: PanelRow::all(&panels::rows(session, Panel::Why, RowStyle::PAGE)),
-        });
+        predicates.push(Predicate { name: harmless(&model.title(row)), truth, flips: row.flips() });
     }
     let short = abbreviations(model);
     let node = |node: &usize| Node {
@@ -193,7 +174,7 @@ pub(super) fn of<'a>(
     Data {
         first: model.number(0),
         violation: model.first_violation(),
-        opening: model.opening_step(),
+        opening: session.step(),
         folded: model.folded_steps(),
         stage: model.stage_start(),
         bad: model.is_failure(),
@@ -201,7 +182,7 @@ pub(super) fn of<'a>(
         steps: steps(model, effects),
         system: system::of(model),
         code: source::of(model, files),
-        pictures: answer::pictures(model),
+        pictures: answer::pictures(model, session.step()),
         lecture: lecture::of(model),
         // A page draws leases as bars, and has no marks for the chain of causes and for bookmarks.
         legend: LEGEND
@@ -319,7 +300,7 @@ pub(super) fn role(role: Role) -> &'static str {
 /// The entries of those actions, with the keys that they have everywhere.
 fn actions() -> Vec<(&'static str, &'static [&'static str], &'static str)> {
     let rows = TABLE.iter().filter(|entry| ACTIONS.contains(&entry.action) && entry.name != EDIT);
-    let lecture = ("lecture", &["L"][..], "the lecture view, or not; PageDown, Space and PageUp step, too");
+    let lecture = ("lecture", &["L"][..], "the lecture view, or not; PageDown and PageUp step, too");
     rows.map(|entry| (entry.name, entry.keys, entry.title)).chain([lecture]).collect()
 }
 

@@ -4,16 +4,16 @@ use serde::Serialize;
 use trace::Model;
 use trace::model::line::harmless;
 use trace::model::spacetime::lost_text;
-use trace::text::{self, Explanation, fit};
+use trace::text::{Explanation, fit};
 
-/// The longest sentence for a step, for its effects and for a finding, in characters.
+/// The longest sentence for a step, for its lost messages and for a finding, in characters.
 const SENTENCE_MAX: usize = 80;
-const EFFECTS_MAX: usize = 110;
+const LOST_MAX: usize = 110;
 const FINDING_MAX: usize = 400;
 
 #[derive(Serialize)]
 pub(super) struct Lecture {
-    /// For each step its sentence, its effects, and the notes on it.
+    /// For each step its label, its lost messages, and the notes on it.
     steps: Vec<[String; 3]>,
     /// The names of the stages, each with the first step that belongs to it.
     chapters: Vec<(usize, String)>,
@@ -25,12 +25,16 @@ pub(super) fn of(model: &Model) -> Lecture {
     let file = model.file();
     let mut steps: Vec<[String; 3]> = (0..=model.len())
         .map(|step| {
-            let parts = [text::effects(model, step, EFFECTS_MAX)]
-                .into_iter()
-                .filter(|it| !it.is_empty())
-                .chain(lost_text(model, step));
-            let effects = fit(&parts.collect::<Vec<_>>().join("; "), 2 * EFFECTS_MAX);
-            [harmless(&model.short_sentence(step, SENTENCE_MAX)), harmless(&effects), String::new()]
+            let sender = model.step(step).and_then(|happened| model.ends(happened.event.message()?).0);
+            let nodes =
+                Vec::from_iter(sender.into_iter().chain(model.acting(step)).map(|node| model.address(node)));
+            let who = if nodes.is_empty() { String::new() } else { format!("{}: ", nodes.join(" → ")) };
+            let sentence = who + &model.label(step, SENTENCE_MAX);
+            [
+                harmless(&sentence),
+                harmless(&fit(&lost_text(model, step).unwrap_or_default(), LOST_MAX)),
+                String::new(),
+            ]
         })
         .collect();
     file.notes.iter().for_each(|note| steps[note.step][2] += &harmless(&format!("{} ", note.text)));

@@ -22,7 +22,8 @@ use sha2::{Digest, Sha256};
 use trace::model::Model;
 use trace::model::expression::Expression;
 use trace::model::label::count;
-use trace::model::spacetime::Marks;
+use trace::model::spacetime::{Marks, abbreviations};
+use trace::text::Explanation;
 
 use super::markup::{Escaped, json_in_script};
 use super::svg::{self, Look};
@@ -40,7 +41,20 @@ const SCRIPT: &str = concat!(
 );
 const STYLE: &str = include_str!("page.css");
 /// The measures of the drawing; the style has the same row height.
-const LOOK: Look = Look { spacing: 46, row: 26, top: 40, left: 62, short: true, labels: false };
+const LOOK: Look = Look {
+    spacing: 36,
+    row: 26,
+    top: 40,
+    left: 62,
+    short: true,
+    labels: false,
+    lanes: Vec::new(),
+    folded: Vec::new(),
+};
+/// The pixels for lanes and labels in a window of 1,366, and for one character. A label may take two lines.
+const TRACE_WIDTH: usize = 820;
+const CHARACTER: usize = 8;
+const LABEL_MIN: usize = 30;
 /// The most steps that a page shows. A browser is slow with more.
 const STEPS_MAX: usize = 20_000;
 /// The most nodes that a page shows.
@@ -74,16 +88,23 @@ pub(super) fn write(
         Escaped(&title),
     )?;
     header(model, files, out)?;
-    out.write_str(
-        "<div id=\"strip\" hidden></div>\n<main>\n<section id=\"trace\" aria-label=\"Trace\">\n<div id=\"scroll\">",
-    )?;
+    out.write_str("<main>\n<section id=\"trace\" aria-label=\"Trace\">\n<div id=\"scroll\">")?;
     let mut session = Session::new(model.clone(), None);
-    drawing(model, &session.marks(), session.wrong_step(), out)?;
+    let marks = session.marks();
+    drawing(model, &LOOK.fitting(model, &marks), &marks, out)?;
     out.write_str("</div>\n<ol id=\"listed\" hidden></ol>\n</section>\n")?;
+
+    // The script exchanges the two drawings.
+    let folded = Vec::from_iter(model.folded_steps().iter().copied().filter(|step| *step != session.step()));
+    if !folded.is_empty() {
+        out.write_str("<div id=\"other\" hidden>")?;
+        drawing(model, &Look { folded, ..LOOK.fitting(model, &marks) }, &marks, out)?;
+        out.write_str("</div>\n")?;
+    }
     out.write_str(include_str!("panels.html"))?;
     out.write_str("</main>\n")?;
     let effects = data::effects(model)?;
-    table::write(model, &mut session, &effects, watches, out)?;
+    table::write(model, &mut session, files, &effects, watches, out)?;
     let json = serde_json::to_string(&data::of(model, &mut session, &effects, watches, files))?;
     write!(
         out,
@@ -100,14 +121,16 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
     let (class, sign) = if model.is_failure() { ("bad", "✗") } else { ("good", "✓") };
     let explanation = answer::explanation(model, files);
     let cause = explanation.as_ref().filter(|explanation| explanation.rule.is_some());
-    let heading = cause.map_or_else(|| model.verdict_title(""), |cause| format!("error: {}", cause.sentence));
+    let at_step =
+        |cause: &Explanation| format!("step {}: {}", cause.event.unwrap_or_default(), cause.sentence);
+    let heading = cause.map_or_else(|| model.verdict_title(""), at_step);
     let (word, title) = heading.split_once(": ").unwrap_or_default();
     let (word, title) = (Escaped(word), Escaped(title));
     write!(out, "<header>\n<h1><span class=\"{class}\">{sign} {word}:</span> {title}</h1>\n")?;
     if cause.is_none() && !verdict.reason.is_empty() {
         writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&model.verdict_reason()))?;
     }
-    explanation.iter().try_for_each(|explanation| answer::details(explanation, out))?;
+    explanation.iter().try_for_each(|explanation| answer::diagnosis(explanation, out))?;
     if let Some(needed) = model.drift_needed() {
         writeln!(
             out,
@@ -139,27 +162,38 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
 }
 
 /// The drawing, with a label beside each step that links to its row of the table.
-fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output) -> Result<(), ExportError> {
-    let look = LOOK.fitting(model, marks);
-    let (width, height) = (look.lanes_width(model), look.height(model));
+fn drawing(model: &Model, look: &Look, marks: &Marks, out: &mut Output) -> Result<(), ExportError> {
+    let (width, height) = (look.lanes_width(), look.height(model));
     writeln!(
         out,
         "<svg width=\"{width}\" height=\"{height}\" viewBox=\"0 0 {width} {height}\" role=\"img\" \
          aria-label=\"Space-time diagram; the table of all steps says the same\">"
     )?;
-    svg::draw(model, &look, marks, out)?;
+    svg::draw(model, look, marks, out)?;
     writeln!(out, "</svg>\n<ol id=\"labels\" start=\"{}\">", model.number(0))?;
+    let names = abbreviations(model);
+    let room =
+        (2 * (TRACE_WIDTH.saturating_sub(width) / CHARACTER)).saturating_sub(" ╳ lost".len()).max(LABEL_MIN);
     for step in 0..=model.len() {
-        let bad = match (wrong == Some(step), model.fails_at(step)) {
-            (true, _) => " class=\"bad wrong\"",
-            (false, true) => " class=\"bad\"",
-            (false, false) => "",
-        };
-        write!(out, "<li{bad}><a href=\"#t{step}\" data-step=\"{step}\">")?;
-        for span in svg::label(model, step).spans() {
-            write!(out, "<span class=\"{}\">{}</span>", data::role(span.role), Escaped(&span.text))?;
+        if look.shows(step) {
+            let is_bad = marks.blamed.contains(&step) || model.fails_at(step);
+            let class = if is_bad { " class=\"bad\"" } else { "" };
+            // A phone has no room for lanes, so it shows the nodes in words.
+            let sender = model.step(step).and_then(|happened| model.ends(happened.event.message()?).0);
+            let nodes =
+                Vec::from_iter(sender.into_iter().chain(model.acting(step)).map(|node| names[node].as_str()));
+            let who = format!("{} {}", model.number(step), nodes.join("→"));
+
+            write!(
+                out,
+                "<li{class}><a href=\"#t{step}\" data-step=\"{step}\" data-who=\"{}\"><span>",
+                Escaped(&who)
+            )?;
+            for span in svg::label(model, step, room).spans() {
+                write!(out, "<span class=\"{}\">{}</span>", data::role(span.role), Escaped(&span.text))?;
+            }
+            writeln!(out, "</span></a></li>")?;
         }
-        writeln!(out, "</a></li>")?;
         if let Some(name) = model.title_after(step) {
             writeln!(out, "<li class=\"chapter\"><span>{}</span></li>", Escaped(&name))?;
         }

@@ -10,6 +10,7 @@ use trace::model::{Model, label};
 
 use super::super::markup::Escaped;
 use super::super::{ExportError, Output};
+use super::source::Files;
 use crate::panels::{self, Row, RowStyle};
 use crate::session::Session;
 use crate::session::action::Panel;
@@ -22,14 +23,13 @@ const PREDICATES_FOR: usize = 200;
 pub(super) fn write(
     model: &Model,
     session: &mut Session,
+    files: &Files,
     effects: &[Vec<Row>],
     watches: &[Expression],
     out: &mut Output,
 ) -> Result<(), ExportError> {
     writeln!(out, "<article id=\"report\">")?;
-    super::answer::still(model, out)?;
-    writeln!(out, "<h2>Why</h2>")?;
-    list(&panels::rows(session, Panel::Why, RowStyle::PAGE), out)?;
+    super::answer::whole(model, files, out)?;
     write!(
         out,
         "<h2>All steps</h2>\n<table>\n<thead><tr><th>Step</th><th>Node</th><th>What happens</th><th>What comes of it</th>\

@@ -11,7 +11,7 @@
   const actions = {
     'next': () => along(1),
     'back': () => along(-1),
-    'go': () => go(see.count === '' ? 0 : Number(see.count) - data.first),
+    'go': () => ask('go'),
     'last': () => go(last),
     'first': () => go(0),
     'violation': () => go(data.violation),
@@ -28,7 +28,11 @@
     'previous-of-node': () => sibling(false),
     'next-flip': () => flip(true),
     'previous-flip': () => flip(false),
-    'predicate': () => { see.predicate = (see.predicate + 1) % data.predicates.length; draw(); },
+    'predicate': () => {
+      see.predicate = (see.predicate + 1) % data.predicates.length;
+      const { name, truth } = data.predicates[see.predicate];
+      say('`' + name + '` is ' + ({ t: 'true', f: 'false' }[truth[see.step]] ?? 'not known') + ' here');
+    },
     'next-change': () => change(true),
     'previous-change': () => change(false),
     'next-node': () => { look((see.node + 1) % data.nodes.length); show('state'); },
@@ -61,8 +65,8 @@
   };
 
   // The keys of a presenter's remote, and what else a lecture allows.
-  const REMOTE = { PageDown: 'next', Space: 'next', PageUp: 'back', Backspace: 'back', End: 'last' };
-  const IN_LECTURE = ['next', 'back', 'go', 'first', 'last', 'lecture', 'help'];
+  const REMOTE = { PageDown: 'next', PageUp: 'back', Backspace: 'back', End: 'last' };
+  const IN_LECTURE = ['next', 'back', 'first', 'last', 'lecture', 'help'];
 
   // ---- listening
 
@@ -85,24 +89,19 @@
       event.preventDefault();
       return;
     }
-    const digit = /^[0-9]$/.test(key);
     // In a panel these keys scroll, and Space presses a button.
     const isRemote = !inPanel && !(key === 'Space' && !see.lecture && event.target instanceof HTMLButtonElement);
-    const wanted = key === 'Space' && event.shiftKey && isRemote ? 'back' : keys.get(key) ?? (isRemote ? REMOTE[key] : undefined);
+    if (key === 'Space' && !isRemote) return;
+    const wanted = key === 'Space' && event.shiftKey ? 'back' : keys.get(key) ?? (isRemote ? REMOTE[key] : undefined);
     const name = see.lecture && !IN_LECTURE.includes(wanted) ? undefined : wanted;
-    if (digit && see.count === '') see.before = see.panel;
-    // The digits were the number of a step, not of a panel.
-    if (name === 'go' && see.count !== '') see.panel = see.before;
     if (name) {
       event.preventDefault();
       actions[name]();
     }
-    see.count = digit ? (see.count + key).slice(0, 9) : '';
   });
   document.addEventListener('click', (event) => {
     const at = (selector) => event.target.closest?.(selector);
     const fold = at('[data-fold]');
-    const predicate = at('[data-predicate]');
     const tab = at('[data-panel]');
     const action = at('[data-action]');
     const step = at('[data-step]');
@@ -119,9 +118,6 @@
       see.folds.set(key, !fold.dataset.open);
       panel();
       [...document.querySelectorAll('[data-fold]')].find((other) => other.dataset.fold === key)?.focus();
-    } else if (predicate) {
-      see.predicate = Number(predicate.dataset.predicate);
-      show('why');
     } else if (tab) {
       show(tab.dataset.panel);
     } else if (action) {
@@ -164,7 +160,7 @@
   $('legend').append(...data.legend.map(([sign, meaning]) => make('span', '', make('strong', '', sign), ' ' + meaning)));
   const buttons = [['first', '|◀'], ['back', '◀'], ['next', '▶'], ['last', '▶|'], ['violation', '✗'], ['walk', '↖'],
     ['find', '/'], ['filter', '▽'], ['compare', '='], ['watch', '+'], ['lecture', 'lecture'], ['help', '?']];
-  if (data.folded.length) buttons.splice(-2, 0, ['unfilter', 'fold / unfold ' + data.folded.length + ' steps']);
+  if ($('other')) buttons.splice(-2, 0, ['unfilter', 'fold / unfold ' + data.folded.length + ' steps']);
   for (const [name, sign] of buttons) {
     const [, names, title] = data.actions.find(([other]) => other === name);
     const button = make('button', '', sign);
@@ -174,10 +170,11 @@
     button.setAttribute('aria-label', title);
     $('buttons').append(button);
   }
-  for (const id of ['strip', 'side', 'bar']) $(id).hidden = false;
+  for (const id of ['side', 'bar']) $(id).hidden = false;
   names();
   document.documentElement.classList.add('js');
   look(data.steps[data.opening].node ?? 0);
-  if (data.folded.length) unfilter();
+  see.step = data.opening;
+  if ($('other')) unfilter();
   go(linked() ?? data.opening);
 })();

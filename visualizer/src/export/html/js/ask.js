@@ -65,9 +65,9 @@
 
   /** Shows all steps. If they are shown already, it folds those of an embedded protocol. @type {() => void} */
   function unfilter() {
-    if (see.filter !== null || !data.folded.length) return filter('');
+    if (see.filter !== null || !$('other')) return filter('');
     const folded = new Set(data.folded);
-    see.filter = { text: '', steps: [...data.steps.keys()].filter((step) => !folded.has(step)) };
+    see.filter = { text: '', steps: [...data.steps.keys()].filter((step) => !folded.has(step) || step === data.opening) };
     say('');
     draw();
   }
@@ -145,6 +145,7 @@
   // ---- asking for a text
 
   const prompts = {
+    'go': ['go to step', (text) => (/^\d{0,9}$/.test(text) ? go(Number(text) - data.first) : say('`' + text + '` is not a step')), () => ''],
     'find': ['find', find, () => ''],
     'filter': ['only steps that fit', filter, () => see.filter?.text ?? ''],
     'compare': ['compare with step (none: the one before)', compare, () => (see.base === null ? String(number(see.step)) : '')],

@@ -95,7 +95,7 @@
     } else if (see.panel === 'pending') {
       box.append(rowsOf(pendingRows(see.step)));
     } else if (see.panel === 'why') {
-      box.append(rowsOf(data.predicates[see.predicate].why));
+      box.append(Object.assign($('explanation').cloneNode(true), { id: 'explained' }));
     } else if (see.panel === 'step') {
       box.append(rowsOf(stepRows(see.step)));
     } else if (see.panel === 'source') {
@@ -111,58 +111,6 @@
     }
     box.setAttribute('aria-labelledby', 'tab-' + see.panel);
   }
-  const SIGNS = { t: '✓', f: '✗', '?': '?', ' ': '' };
-  const TRUTHS = { t: 'true', f: 'false', '?': 'not known', ' ': 'not evaluated' };
-  function cell(row, step) {
-    const truth = row.truth[step];
-    return (row.must ? SIGNS : { ...SIGNS, t: '+', f: '-' })[truth];
-  }
-  // The strip has cells for three pages of steps around the selected one.
-  const PAGE = 100;
-  let firstCell = null;
-
-  function strip() {
-    const box = $('strip');
-    const from = Math.max(0, Math.floor(see.step / PAGE) - 1) * PAGE;
-    if (from !== firstCell) {
-      firstCell = from;
-      box.replaceChildren();
-      data.predicates.forEach((row, place) => {
-        const line = make('div', 'predicate');
-        const name = make('button', 'name', row.name);
-        name.type = 'button';
-        name.title = row.kind;
-        name.dataset.predicate = place;
-        const cells = make('span', 'cells');
-        cells.setAttribute('role', 'img');
-        for (let step = from; step <= Math.min(last, from + 3 * PAGE); step += 1) {
-          const bad = row.must && row.truth[step] === 'f';
-          const one = make('span', bad ? 'bad' : row.must && row.truth[step] === 't' ? 'good' : '', cell(row, step));
-          one.dataset.step = step;
-          one.title = number(step) + ': ' + TRUTHS[row.truth[step]];
-          cells.append(one);
-        }
-        const flips = row.flips.map((s) => (row.truth[s] === 't' ? 'true' : 'false') + ' from step ' + number(s));
-        const begin = TRUTHS[row.truth[0]];
-        cells.setAttribute('aria-label', [begin + ' at step ' + number(0), ...flips].join(', '));
-        line.append(make('span', 'sign', ''), name, cells);
-        box.append(line);
-      });
-    }
-    [...box.children].forEach((line, place) => {
-      const row = data.predicates[place];
-      const [sign, name, cells] = line.children;
-      const bad = row.must && row.truth[see.step] === 'f';
-      sign.textContent = cell(row, see.step);
-      sign.className = 'sign ' + (bad ? 'bad' : row.must && row.truth[see.step] === 't' ? 'good' : '');
-      name.setAttribute('aria-pressed', place === see.predicate ? 'true' : 'false');
-      cells.querySelector('.here')?.classList.remove('here');
-      const here = cells.children[see.step - from];
-      here.classList.add('here');
-      });
-    // All predicates show the same steps. Measured after all changes, so that the page is laid out once.
-    for (const here of box.querySelectorAll('.here')) here.parentElement.scrollLeft = here.offsetLeft - here.parentElement.clientWidth / 2;
-  }
   // The names of the nodes, which stay in sight.
   function names() {
     const box = make('div', '');
@@ -177,12 +125,18 @@
     $('trace').prepend(box);
   }
   const marked = (selector) => document.querySelectorAll('#trace ' + selector);
-  // Instead of the drawing the steps that fit the filter.
+  // The drawing with or without its folded steps, or in its place the steps that fit a filter.
   function listed() {
-    $('scroll').hidden = see.filter !== null;
-    $('listed').hidden = see.filter === null;
-    $('names').hidden = see.filter !== null;
-    const items = (see.filter?.steps ?? []).map((step) => {
+    if (isFolded(drawn) !== isFolded(see)) {
+      const shown = [...$('scroll').children];
+      $('scroll').replaceChildren(...$('other').children);
+      $('other').append(...shown);
+    }
+    const isListed = see.filter !== null && !isFolded(see);
+    $('scroll').hidden = isListed;
+    $('listed').hidden = !isListed;
+    $('names').hidden = isListed;
+    const items = (isListed ? see.filter.steps : []).map((step) => {
       const link = make('a', step === data.violation && data.bad ? 'bad' : '',
         make('span', 'number', String(number(step))), make('span', '', data.steps[step].facts[0]));
       link.href = '#step=' + number(step);
@@ -228,7 +182,6 @@
       make('strong', '', 'step ' + number(see.step) + ' of ' + number(last)), ' ', here.facts[0]);
     const picture = data.pictures.steps[see.step].map((line) => make('div', '', ...spans(data.pictures.lines[line])));
     $('picture').replaceChildren(...picture);
-    strip();
     panel();
     trace();
   }

@@ -11,8 +11,8 @@
 
   const see = {
     step: 0, panel: 'state', predicate: 0, node: 0, hide: false, lit: null,
-    folds: new Map(), field: null, found: [], count: '', linking: 0,
-    base: null, filter: null, watches: [], site: null, before: 'state', lecture: false,
+    folds: new Map(), field: null, found: [], linking: 0,
+    base: null, filter: null, watches: [], site: null, lecture: false,
   };
 
   // Elements: make('td', 'class', child, …); a child is an element or a text.
@@ -26,6 +26,8 @@
   const clamp = (step) => Math.max(0, Math.min(last, step));
   /** All lanes, the selected one first. @type {() => number[]} */
   const lanes = () => [see.node, ...[...data.nodes.keys()].filter((lane) => lane !== see.node)];
+  /** Whether the steps of an embedded protocol are folded. @type {(view: {filter?: {text: string} | null}) => boolean} */
+  const isFolded = (view) => view.filter?.text === '';
   const say = (text) => { $('message').textContent = text; };
 
   // ---- moving
@@ -33,6 +35,7 @@
   function go(step, quiet) {
     see.step = clamp(step);
     see.site = null;
+    if (isFolded(see) && !see.filter.steps.includes(see.step)) see.filter = null;
     const node = data.steps[see.step].node;
     if (node !== null && node !== undefined) look(node);
     if (!quiet) say('');
