@@ -14,7 +14,9 @@ impl Recorder<'_> {
     /// The rows of all nodes in a state, and none for steps yet; `None` if the system has no picture.
     pub(super) fn pictures_at(&self, state: &State) -> Option<Pictures> {
         let mut pictures = Pictures::default();
-        state.picture.as_ref()?.legend().clone_into(&mut pictures.legend);
+        let picture = state.picture.as_ref()?;
+        picture.legend().clone_into(&mut pictures.legend);
+        picture.voters().clone_into(&mut pictures.voters);
         pictures.start = (0..state.addresses().len()).map(|i| self.row(state, i)).collect();
         Some(pictures)
     }
