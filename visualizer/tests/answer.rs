@@ -51,6 +51,32 @@ fn a_step_is_labelled_by_what_it_means() {
     insta::assert_snapshot!(Vec::from_iter((1..=model.len()).map(|step| model.label(step, 70))).join("\n"));
 }
 
+/// The counts of voters at each step of the trace of part 8, with other names in its messages.
+fn counts(names: &[(&str, &str)]) -> Vec<String> {
+    let rename =
+        |text: String, (old, new): &(&str, &str)| text.replace(&format!("{old:?}"), &format!("{new:?}"));
+    let text = names.iter().fold(include_str!("joint.json").to_owned(), rename);
+    let model = Model::whole(TraceFile::parse("joint.json".as_ref(), text.as_bytes()).unwrap());
+
+    let sums = |step| {
+        let lines = model.picture(step, Room { width: 120, nodes: 5 });
+        lines[lines.len() - 2].text()
+    };
+    (1..=model.len()).map(sums).collect()
+}
+
+#[test]
+fn other_names_give_the_same_counts_or_none() {
+    let usual = counts(&[]);
+    assert!(usual.last().unwrap().contains("1 of 3 ✗"), "{usual:?}");
+    assert_eq!(counts(&[("AppendEntriesReply", "ReplicationAck"), ("success", "matches")]), usual);
+    assert_eq!(counts(&[("success", "ack")]), usual);
+
+    for (odd, usual) in counts(&[("success", "flag"), ("next_index", "number")]).iter().zip(&usual) {
+        assert!(odd == usual || odd.contains('?'), "{odd}\n{usual}");
+    }
+}
+
 #[test]
 fn the_table_stands_still() {
     for (model, width) in

@@ -68,7 +68,7 @@ impl Format {
     pub const ALL: [(&'static str, Self, &'static str); 8] = [
         ("html", Self::Html, "a self-contained page that works offline, even without scripts"),
         ("svg", Self::Svg, "the space-time diagram alone"),
-        ("screen", Self::Screen, "a screenshot of the viewer with the Why panel, as SVG"),
+        ("screen", Self::Screen, "a screenshot of the viewer, as SVG"),
         ("itf", Self::Itf, "the states, for the tools of Apalache and Quint"),
         ("shiviz", Self::ShiViz, "a log with vector clocks, for ShiViz"),
         ("mermaid", Self::Mermaid, "a sequence diagram, for Markdown"),

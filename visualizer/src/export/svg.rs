@@ -282,10 +282,9 @@ impl Drawing<'_> {
         let lost = model.copies_sent(step).iter().filter(|flight| is_shown_lost(model, flight));
         let sides = lost.filter_map(|flight| {
             let (from, to) = model.ends(flight.id);
-            Some((
-                self.lane(from?),
-                to.is_some_and(|to| self.lane(to) < from.map_or(0, |from| self.lane(from))),
-            ))
+            // A node that never acts has no lane.
+            let lane = look.lanes.iter().position(|lane| Some(*lane) == from)?;
+            Some((lane, to.is_some_and(|to| self.lane(to) < lane)))
         });
         for (lane, is_left) in BTreeSet::from_iter(sides) {
             let (x, y) = (look.x(lane), look.y(model, step));

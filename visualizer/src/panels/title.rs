@@ -19,7 +19,10 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
 
     let room = style.width.saturating_sub(right.width());
     let name = Line::of(Role::Strong, format!(" {name}")).fit(room, style.more());
-    let staged = name.clone().with(Role::Dim, format!("  {}", model.title_of(step).unwrap_or_default()));
+    // A stage is named after its goal, which must not read as a fact about this step.
+    let stage =
+        model.title_of(step).map(|it| if it.contains("stage: ") { it } else { format!("stage: {it}") });
+    let staged = name.clone().with(Role::Dim, format!("  {}", stage.unwrap_or_default()));
     let mut line = if staged.fits(room) { staged } else { name };
     line.pad_to(room);
     line.joined(right).fit(style.width, style.more())
@@ -33,7 +36,10 @@ fn state(session: &Session, style: RowStyle) -> Line {
 
     let wrong = match (model.broken(step).first(), breach) {
         _ if session.wrong_step() == Some(step) => "the first wrong step".to_owned(),
-        (Some(row), _) => format!("violated: {}", model.title(row)),
+        (Some(row), _) => {
+            let named = format!("violated: {}", model.title(row));
+            if named.chars().count() + 4 <= style.width / 2 { named } else { "violated".to_owned() }
+        }
         (None, Some(_)) => "another wrong step".to_owned(),
         _ if model.repeats(step) => {
             let first = model.len().saturating_sub(verdict.round) + 1;

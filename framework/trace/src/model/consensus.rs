@@ -11,8 +11,9 @@ mod tally;
 use super::Model;
 use crate::file::{Cell, Column, Row};
 
+pub(super) use changes::Told;
 pub(super) use replies::Reply;
-pub(super) use tally::Tally;
+pub(super) use tally::{Counted, Tally};
 
 /// The columns that such a table has had in every release, and the words of its legend for a tick.
 const COLUMNS: [&str; 4] = ["role", "term", "vote", "log"];

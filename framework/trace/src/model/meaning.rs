@@ -1,6 +1,7 @@
 //! The label of a step: what its message carries, and what it changes in the table of nodes.
 
 use super::Model;
+use super::consensus::Told;
 use super::label;
 use super::line::Line;
 use crate::file::{Column, Happening, MessageId};
@@ -21,10 +22,14 @@ impl Model {
         let time = time.map(|time| format!("{time}: ")).unwrap_or_default();
         let room = max.saturating_sub(time.len());
 
-        let (input, subject, changes) = match self.told_of_server(step, &|address| self.short_name(address)) {
-            Some((input, changes)) => (input, format!("{} ", self.short_name(self.address(node))), changes),
-            None => (None, String::new(), self.changed_columns(node, step)),
+        let of_server = self.told_of_server(step, &|address| self.short_name(address));
+        let subject = if of_server.is_some() {
+            format!("{} ", self.short_name(self.address(node)))
+        } else {
+            String::new()
         };
+        let Told { input, needs_input, changes } = of_server
+            .unwrap_or_else(|| Told { changes: self.changed_columns(node, step), ..Told::default() });
         let told =
             if changes.is_empty() { String::new() } else { format!("{subject}{}", changes.join(", ")) };
 
@@ -41,10 +46,10 @@ impl Model {
         let label = match format!("{input}; {told}") {
             _ if told.is_empty() => input,
             whole if whole.chars().count() <= room => whole,
-            // A reply is the reason for the changes, so their details give way.
-            _ if self.reply(step).is_some() => {
-                let short = Vec::from_iter(changes.iter().filter_map(|change| change.split(':').next()));
-                format!("{input}; {subject}{}", short.join(", "))
+            _ if needs_input => {
+                let short = |text: &str| text.split(':').next().unwrap_or_default().to_owned();
+                let changes = Vec::from_iter(changes.iter().map(|change| short(change)));
+                format!("{}; {subject}{}", short(&input), changes.join(", "))
             }
             _ => told,
         };
@@ -117,6 +122,7 @@ fn change(old: &Column, new: &Column) -> Option<String> {
         [first, .., last] if last.number.abs_diff(first.number) == changed.len() as u64 - 1 => {
             Some(format!("changes {} {}–{}", new.name, first.number, last.number))
         }
-        _ => Some(format!("changes {} {}", changed.len(), new.name)),
+        [first, last] => Some(format!("changes {} {}, {}", new.name, first.number, last.number)),
+        _ => Some(format!("changes {} of the {}", changed.len(), new.name)),
     }
 }

@@ -32,7 +32,7 @@ fn check(name: &str, executions: &[Model], acts_at_once: bool) {
         let label = model.label(step, 100);
         let table = Vec::from_iter(model.picture(step, ROOM).iter().map(|line| line.text())).join("\n");
         let is_leader = table.lines().any(|line| line.starts_with('>') && line.contains("leader"));
-        let has_majority = table.contains('✓') && !table.contains("older term");
+        let has_majority = table.contains('✓');
 
         if is_leader && (label.contains(" leads term") || label.contains(" commits ")) {
             assert!(has_majority, "{name}, step {step}: {label}\n{table}");

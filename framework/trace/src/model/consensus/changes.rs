@@ -5,20 +5,38 @@ use crate::file::{Cell, MessageId};
 use crate::model::Model;
 use crate::values::Entry;
 
+/// The words for a step.
+#[derive(Default)]
+pub(in crate::model) struct Told {
+    /// What its message means, if the table shows that.
+    pub(in crate::model) input: Option<String>,
+    /// Whether the input says something that the changes do not repeat: a reply, or the entries that were stored.
+    pub(in crate::model) needs_input: bool,
+    /// The changes of its node's row.
+    pub(in crate::model) changes: Vec<String>,
+}
+
 impl Model {
-    /// The words for a step's input, if the table shows what it means, and for the changes of its server's row. `name` names a node.
-    /// Returns `None` unless a server handles the step.
+    /// Returns `None` unless a server handles the step. `name` names a node.
     pub(in crate::model) fn told_of_server(
         &self,
         step: usize,
         name: &dyn Fn(&str) -> String,
-    ) -> Option<(Option<String>, Vec<String>)> {
+    ) -> Option<Told> {
         let node = self.acting(step)?;
         let (before, after) = (self.server(node, step - 1)?, self.server(node, step)?);
         let stored = Vec::from_iter(
             after.log.iter().filter(|cell| !before.has(cell) && cell.number > before.snapshot),
         );
-        let mut entries = range(&stored).map(|range| range + &configuration(&before, &after));
+        // The table has only the last entries, so an earlier one may be out of sight.
+        let first = after.log.first().map_or(after.snapshot + 1, |cell| cell.number);
+        let stored_range = match stored.last() {
+            Some(last) if first > before.last_index().max(after.snapshot) + 1 => {
+                Some(format!("up to {}", last.number))
+            }
+            _ => range(&stored),
+        };
+        let mut entries = stored_range.map(|range| range + &configuration(&before, &after));
 
         let mut input = self.reply(step).map(|reply| reply.text(Some(before)));
         if let Some(id) = self.step(step)?.event.message().filter(|_| input.is_none()) {
@@ -32,9 +50,9 @@ impl Model {
             };
         }
 
+        let needs_input = self.reply(step).is_some() || entries.is_none() && !stored.is_empty();
+
         let mut changes = Vec::from_iter(election(&before, &after, name));
-        // The table has only the last entries, so an earlier one may be out of sight.
-        let first = after.log.first().map_or(after.snapshot + 1, |cell| cell.number);
         let dropped =
             Vec::from_iter(before.log.iter().filter(|cell| cell.number >= first && !after.has(cell)));
         changes.extend(range(&dropped).map(|range| format!("drops {range}")));
@@ -47,7 +65,7 @@ impl Model {
             .extend(if commits_first { [commit, entries] } else { [entries, commit] }.into_iter().flatten());
         changes
             .extend((after.snapshot > before.snapshot).then(|| format!("has snapshot {}", after.snapshot)));
-        Some((input, changes))
+        Some(Told { input, needs_input, changes })
     }
 
     /// The number of entries in a message of a leader: the length of the list with that name.
@@ -90,12 +108,15 @@ fn range(cells: &[&Cell]) -> Option<String> {
 /// The configuration that new entries bring, after a colon; empty if they bring none.
 fn configuration(before: &Server<'_>, after: &Server<'_>) -> String {
     let newest = after.log.iter().rfind(|cell| !before.has(cell) && cell.text.ends_with(['L', 'J', 'C']));
-    match newest.map(|cell| cell.text.ends_with('L')) {
-        None => String::new(),
-        // An older trace has no such column.
-        Some(_) if after.voters.is_empty() => String::new(),
-        Some(false) => format!(": {}", after.voters),
-        Some(true) if after.learners.is_empty() => ": no learners".to_owned(),
-        Some(true) => format!(": learners {}", after.learners),
+    let Some(newest) = newest else { return String::new() };
+
+    // The columns have the configuration that the server is in, which in a flawed one is not that of its newest entry.
+    let is_adopted = (before.voters, before.learners) != (after.voters, after.learners)
+        && newest.text.ends_with('J') == after.voters.contains('→');
+    match newest.text.ends_with('L') {
+        _ if !is_adopted => String::new(),
+        false => format!(": {}", after.voters),
+        true if after.learners.is_empty() => ": no learners".to_owned(),
+        true => format!(": learners {}", after.learners),
     }
 }

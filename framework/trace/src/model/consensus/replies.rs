@@ -4,15 +4,19 @@ use super::Server;
 use crate::model::Model;
 use crate::values::{Entry, ValueId, Values};
 
-/// Parts of the usual names of fields and variants, in lower case.
+/// The beginnings of words in the usual names of fields and variants. `_` is the end of a word.
 const YES: [&str; 4] = ["success", "grant", "accept", "ok"];
-const NO: [&str; 7] = ["reject", "refus", "fail", "denied", "nack", "mismatch", "conflict"];
+const NO: [&str; 10] =
+    ["reject", "refus", "fail", "denied", "nack", "mismatch", "conflict", "not_", "unsuccess", "err"];
+/// These mean yes only in the name of a flag: a message `AppendAck` may also reject.
+const FLAGS: [&str; 4] = ["ack", "match", "appended", "voted"];
 const INDEX: [&str; 5] = ["index", "match", "next", "last", "len"];
+const OTHER_NUMBERS: [&str; 10] =
+    ["term", "prev", "conflict", "hint", "commit", "offset", "chunk", "read", "round", "seq"];
 
 /// A reply that has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::model) struct Reply {
-    pub(super) sender: usize,
     /// The sender's term.
     pub(super) term: u64,
     pub(super) answer: Answer,
@@ -48,7 +52,8 @@ impl Model {
         let asker = self.server(receiver, if is_prompt { self.sending_step(sent)? } else { sent })?;
 
         // A server that crashes in its handler leaves no row, so only its message tells what it has done.
-        let state = self.server(sender, sent).unwrap_or(Server { role: "follower", vote: "", ..asker });
+        let crashed = is_prompt.then_some(Server { role: "follower", vote: "", ..asker });
+        let state = self.server(sender, sent).or(crashed)?;
         // A new candidate or leader answers nothing: it makes requests of its own.
         if state.role != "follower" && (!is_prompt || (before.role, before.term) != (state.role, state.term))
         {
@@ -65,18 +70,23 @@ impl Model {
             "leader" if state.term == asker.term => {
                 let shared = state.shares(&asker);
                 let has_stored = shared > before.shares(&asker) && state.last_index() == shared;
-                let up_to = match named_index(self.pool(), &fields, shared) {
+                let has_flag =
+                    fields.iter().any(|(_, value)| matches!(self.pool().entry(*value), Some(Entry::Bool(_))));
+                let is_accepted = has_stored || outcome.is_some();
+                let up_to = match named_index(self.pool(), &fields) {
+                    // The end of a log may lie beyond what it shares, and only the leader's code says how that is read.
+                    Some((name, index)) if index > shared && mentions(name, &["last", "len"]) => return None,
                     // A design that counts from 0 names one less.
-                    Some(named) if has_stored => named.max(shared),
-                    Some(named) => named,
-                    None if has_stored || outcome.is_some() => shared,
-                    None => return None,
+                    Some((_, index)) if has_stored && index + 1 == shared => shared,
+                    Some((_, index)) if is_accepted || !has_flag && index <= shared => index,
+                    None if is_accepted => shared,
+                    _ => return None,
                 };
                 Answer::Accepted { up_to }
             }
             _ => return None,
         };
-        Some(Reply { sender, term: state.term, answer })
+        Some(Reply { term: state.term, answer })
     }
 }
 
@@ -97,9 +107,10 @@ impl Reply {
     }
 }
 
-fn mentions(name: &str, words: &[&str]) -> bool {
-    let name = name.to_lowercase();
-    words.iter().any(|word| name.contains(word))
+/// Whether a word of a name in camel or snake case has one of these beginnings.
+fn mentions(name: &str, beginnings: &[&str]) -> bool {
+    let words = format!("_{}_", heck::ToSnakeCase::to_snake_case(name));
+    beginnings.iter().any(|beginning| words.contains(&format!("_{beginning}")))
 }
 
 /// Whether a message says yes, by a flag, a variant or its kind.
@@ -110,7 +121,9 @@ fn outcome(pool: &Values, kind: &str, fields: &[&(String, ValueId)]) -> Option<b
         (false, false) => None,
     };
     let of_field = |(name, value): &&(String, ValueId)| match pool.entry(*value)? {
-        Entry::Bool(flag) => of_name(name).map(|means_yes| means_yes == *flag),
+        Entry::Bool(flag) => {
+            of_name(name).or(mentions(name, &FLAGS).then_some(true)).map(|means_yes| means_yes == *flag)
+        }
         Entry::Record(variant, _) => of_name(variant),
         Entry::None if name.starts_with("match") => Some(false),
         _ => None,
@@ -118,19 +131,41 @@ fn outcome(pool: &Values, kind: &str, fields: &[&(String, ValueId)]) -> Option<b
     fields.iter().find_map(of_field).or_else(|| of_name(kind))
 }
 
-/// The last acknowledged index, if exactly one field looks like one. The end of a follower's log counts only as far as it is `shared`.
-fn named_index(pool: &Values, fields: &[&(String, ValueId)], shared: u64) -> Option<u64> {
-    let is_index = |name: &str| {
-        mentions(name, &INDEX) && !mentions(name, &["term", "prev", "conflict", "hint", "commit"])
+/// The last acknowledged index, with the name of its field, if exactly one number looks like one.
+fn named_index<'a>(pool: &Values, fields: &[&'a (String, ValueId)]) -> Option<(&'a str, u64)> {
+    let number = |value: ValueId| {
+        let value = match pool.entry(value)? {
+            Entry::Some(inner) => pool.entry(*inner)?,
+            value => value,
+        };
+        let Entry::Int(number) = value else { return None };
+        u64::try_from(*number).ok()
     };
-    let mut named = fields.iter().filter(|(name, _)| is_index(name));
-    let (name, value) = named.next().filter(|_| named.next().is_none())?;
+    let indexes = fields.iter().filter(|(name, _)| mentions(name, &INDEX) && !mentions(name, &OTHER_NUMBERS));
+    let mut named = indexes.filter_map(|(name, value)| Some((name.as_str(), number(*value)?)));
 
-    let value = match pool.entry(*value)? {
-        Entry::Some(inner) => pool.entry(*inner)?,
-        value => value,
-    };
-    let Entry::Int(index) = value else { return None };
-    let index = u64::try_from(*index).ok()?.checked_sub(u64::from(name.contains("next")))?;
-    Some(if mentions(name, &["last", "len"]) { index.min(shared) } else { index })
+    let (name, index) = named.next().filter(|_| named.next().is_none())?;
+    Some((name, index.checked_sub(u64::from(mentions(name, &["next"])))?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_read_word_by_word() {
+        let pool = Values::default();
+        for (kind, says) in [
+            ("ReplicationAck", None),
+            ("Booked", None),
+            ("Notice", None),
+            ("AppendNack", Some(false)),
+            ("NotGranted", Some(false)),
+            ("Unsuccessful", Some(false)),
+            ("AppendOk", Some(true)),
+            ("vote_granted", Some(true)),
+        ] {
+            assert_eq!(outcome(&pool, kind, &[]), says, "{kind}");
+        }
+    }
 }

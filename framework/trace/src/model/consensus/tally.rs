@@ -8,23 +8,38 @@ use crate::model::Model;
 pub(in crate::model) struct Tally {
     /// What is counted, such as `s3 counts acks of entry 4`.
     pub(in crate::model) subject: String,
+    pub(in crate::model) kind: Counted,
+    /// The candidate or leader.
+    pub(in crate::model) counter: usize,
     /// The voters, or the old and the new ones.
     pub(in crate::model) sets: Vec<Voters>,
+}
+
+/// What a server counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::model) enum Counted {
+    Votes,
+    Acks,
+    /// Those of an entry of an older term, which no majority commits.
+    OlderAcks,
 }
 
 /// One set of voters.
 pub(in crate::model) struct Voters {
     /// Such as `old {1,2,3}`.
     pub(in crate::model) name: String,
-    /// Each voter, and whether it counts.
-    pub(in crate::model) members: Vec<(usize, bool)>,
+    /// Each voter, and whether it counts. That is not known if a reply that might count could not be read.
+    pub(in crate::model) members: Vec<(usize, Option<bool>)>,
 }
 
 impl Voters {
-    /// The number of voters that count, and whether they are a majority.
-    pub(in crate::model) fn count(&self) -> (usize, bool) {
-        let count = self.members.iter().filter(|(_, counts)| *counts).count();
-        (count, 2 * count > self.members.len())
+    /// The number of voters that count, and whether they are a majority, if that is known.
+    pub(in crate::model) fn count(&self) -> (usize, Option<bool>) {
+        let number = |wanted| self.members.iter().filter(|(_, counts)| *counts == wanted).count();
+        let is_majority = |count: usize| 2 * count > self.members.len();
+
+        let (count, unknown) = (number(Some(true)), number(None));
+        (count, Some(is_majority(count)).filter(|known| *known == is_majority(count + unknown)))
     }
 }
 
@@ -36,38 +51,70 @@ impl Model {
         let own = name(self.address(node));
 
         let is_elected = now.is_candidate() || before.is_some_and(|before| before.is_candidate());
-        let (subject, index, deciding) = match before {
-            _ if is_elected => {
-                (format!("{own} counts votes in term {}", now.term), None, before.unwrap_or(now))
-            }
+        let (index, deciding) = match before {
+            _ if is_elected => (None, before.unwrap_or(now)),
             // The entry that ends a change is appended in the step that commits the joint one, which the joint configuration decides.
             Some(before) if now.commit > before.commit && before.last_index() > before.commit => {
-                let index = now.commit.min(before.last_index());
-                (format!("{own} counts acks of entry {index}"), Some(index), before)
+                (Some(now.commit.min(before.last_index())), before)
             }
             _ => {
                 let mut open = now.log.iter().filter(|cell| cell.number > now.commit);
                 let cell = open.clone().find(|cell| cell.hue == Some(now.term)).or(open.next_back())?;
-                let remark = if cell.hue == Some(now.term) { "" } else { " (older term)" };
-                (format!("{own} counts acks of entry {}{remark}", cell.number), Some(cell.number), now)
+                (Some(cell.number), now)
             }
         };
 
-        let steps = self.steps_of(node).iter().take_while(|earlier| **earlier <= step);
-        let replies = steps.filter_map(|earlier| self.reply(*earlier)).filter(|reply| reply.term == now.term);
-        let agreeing = replies.filter(|reply| match (reply.answer, index) {
-            (Answer::Vote { is_granted }, None) => is_granted,
-            (Answer::Accepted { up_to }, Some(index)) => up_to >= index,
-            _ => false,
-        });
-        let mut counted = Vec::from_iter(agreeing.map(|reply| reply.sender));
-        counted.extend((index.is_some() || now.vote == self.address(node)).then_some(node));
+        let is_older =
+            |index| deciding.log.iter().any(|cell| cell.number == index && cell.hue != Some(now.term));
+        let (kind, subject) = match index {
+            None => (Counted::Votes, format!("{own} counts votes in term {}", now.term)),
+            Some(index) if is_older(index) => {
+                (Counted::OlderAcks, format!("entry {index} is of an older term"))
+            }
+            Some(index) => (Counted::Acks, format!("{own} counts acks of entry {index}")),
+        };
 
         let set = |(name, members): (String, Vec<usize>)| Voters {
             name,
-            members: members.into_iter().map(|member| (member, counted.contains(&member))).collect(),
+            members: members
+                .into_iter()
+                .map(|voter| (voter, self.counts(voter, node, step, index)))
+                .collect(),
         };
-        Some(Tally { subject, sets: self.voter_sets(deciding.voters)?.into_iter().map(set).collect() })
+        let sets = self.voter_sets(deciding.voters)?.into_iter().map(set).collect();
+        Some(Tally { subject, kind, counter: node, sets })
+    }
+
+    /// Whether a node has a voter's acknowledgment of an index after a step, or without an index its vote.
+    fn counts(&self, voter: usize, node: usize, step: usize, index: Option<u64>) -> Option<bool> {
+        let now = self.server(node, step)?;
+        let agreed = |at: usize| {
+            self.server(voter, at).is_some_and(|state| match index {
+                _ if state.term != now.term => false,
+                Some(index) => state.shares(&now) >= index,
+                None => state.vote == self.address(node),
+            })
+        };
+        if voter == node {
+            return Some(index.is_some() || agreed(step));
+        }
+
+        // A trace may begin after the reply has arrived.
+        let mut is_known = !agreed(0);
+        for earlier in self.steps_of(node).iter().copied().take_while(|earlier| *earlier <= step) {
+            let message = self.step(earlier).and_then(|happened| happened.event.message());
+            if message.is_none_or(|id| self.ends(id).0 != Some(voter)) {
+                continue;
+            }
+
+            match self.reply(earlier).map(|reply| (reply.term == now.term, reply.answer, index)) {
+                Some((true, Answer::Vote { is_granted: true }, None)) => return Some(true),
+                Some((true, Answer::Accepted { up_to }, Some(index))) if up_to >= index => return Some(true),
+                Some(_) => {}
+                None => is_known &= !self.sending_step(earlier).is_some_and(agreed),
+            }
+        }
+        is_known.then_some(false)
     }
 
     /// The candidate or leader that a step is about: the one that acts, else the sender of its message, else the latest.

@@ -6,7 +6,7 @@ use super::Room;
 use super::table::{self, Entry, Frame};
 use crate::file::{Cell, Column, Row};
 use crate::model::Model;
-use crate::model::consensus::Tally;
+use crate::model::consensus::{Counted, Tally};
 use crate::model::line::{Line, Role};
 use crate::model::spacetime::abbreviations;
 
@@ -85,11 +85,11 @@ impl Model {
     }
 
     fn shorten(&self, entry: &mut Entry) {
+        for row in [&mut entry.row, &mut entry.before].into_iter().flatten() {
+            *row = short_row(row, &entry.label, &|address| self.short_name(address));
+        }
         entry.label = self.short_name(&entry.label);
         entry.disk = None;
-        for row in [&mut entry.row, &mut entry.before].into_iter().flatten() {
-            *row = short_row(row, &|address| self.short_name(address));
-        }
     }
 
     /// The line with the durable state of one node, in a trace about crashes.
@@ -135,19 +135,24 @@ impl Model {
             let name = |address: &str| measures.names.get(address).map_or(address, String::as_str).to_owned();
             let rows = rows
                 .iter()
-                .map(|row| if self.is_of_consensus() { short_row(row, &name) } else { row.clone() });
+                .map(|row| if self.is_of_consensus() { short_row(row, "", &name) } else { row.clone() });
             measures.widest.insert(kind.to_owned(), widest(rows));
         }
         measures
     }
 }
 
-/// The row of a server with a log in less room.
-fn short_row(row: &Row, name: &dyn Fn(&str) -> String) -> Row {
+/// The row of the server at an address in less room. Its role says whether it is a learner, since that column seldom fits.
+fn short_row(row: &Row, address: &str, name: &dyn Fn(&str) -> String) -> Row {
+    let learners = row.iter().filter(|column| column.name == "learners");
+    let mut numbers = learners.flat_map(|column| column.text.split(['{', ',', '}']));
+    let is_learner = numbers.any(|number| address.strip_prefix("server") == Some(number));
+
     let mut columns = row.to_vec();
     columns.sort_by_key(|column| ORDER.iter().position(|name| *name == column.name).unwrap_or(ORDER.len()));
     for column in &mut columns {
         match column.name.as_str() {
+            "role" if is_learner && column.text == "follower" => column.text = "learner".to_owned(),
             "vote" => column.text = name(&column.text),
             "snapshot" if let Some((index, _)) = column.text.split_once(',') => {
                 column.text = index.to_owned()
@@ -202,19 +207,27 @@ fn add_counts(
     let mut sums =
         Line::plain(" ".repeat((at + 1).saturating_sub(subject.width()))).joined(subject.fit(at + 1, "…"));
 
+    let (yes, no) = if tally.kind == Counted::Votes { ("voted", "no vote") } else { ("acked", "no ack") };
     for (set, width) in tally.sets.iter().zip(widths) {
         lines.iter_mut().chain([&mut sums]).for_each(|line| line.pad_to(at + 2));
         lines[0].push(Role::Dim, &set.name);
         for (line, node) in lines[1..].iter_mut().zip(shown) {
             match set.members.iter().find(|(member, _)| Some(*member) == *node) {
-                Some((_, true)) => line.push(Role::Good, "yes"),
-                Some((_, false)) => line.push(Role::Plain, "no"),
+                Some((member, Some(true))) if *member == tally.counter => line.push(Role::Good, "itself"),
+                Some((_, Some(true))) => line.push(Role::Good, yes),
+                Some((_, Some(false))) => line.push(Role::Plain, no),
+                Some((_, None)) => line.push(Role::Plain, "?"),
                 None => {}
             }
         }
 
         let (count, is_majority) = set.count();
-        let (role, sign) = if is_majority { (Role::Good, '✓') } else { (Role::Bad, '✗') };
+        let (role, sign) = match is_majority {
+            _ if tally.kind == Counted::OlderAcks => (Role::Plain, ""),
+            Some(true) => (Role::Good, "✓"),
+            Some(false) => (Role::Bad, "✗"),
+            None => (Role::Plain, "?"),
+        };
         sums.push(role, format!("{count} of {} {sign}", set.members.len()));
         at += width;
     }

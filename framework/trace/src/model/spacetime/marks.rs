@@ -15,7 +15,7 @@ pub const LEGEND: [(char, char, &str); 12] = [
     ('█', 'L', "lease"),
     ('░', '!', "overdue lease"),
     ('║', 'W', "wait"),
-    ('*', '*', "on the chain of causes"),
+    ('*', '*', "changed, or on the chain of causes"),
     ('"', '"', "note"),
     ('◆', '#', "bookmark"),
 ];
