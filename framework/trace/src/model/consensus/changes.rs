@@ -55,7 +55,8 @@ impl Model {
         let mut changes = Vec::from_iter(election(&before, &after, name));
         let dropped =
             Vec::from_iter(before.log.iter().filter(|cell| cell.number >= first && !after.has(cell)));
-        changes.extend(range(&dropped).map(|range| format!("drops {range}")));
+        let verb = if before.last_index() <= after.last_index() { "replaces" } else { "drops" };
+        changes.extend(range(&dropped).map(|range| format!("{verb} {range}")));
 
         let verb = if after.leads() { "appends" } else { "stores" };
         let entries = entries.map(|entries| format!("{verb} {entries}"));
