@@ -25,10 +25,10 @@ impl Model {
     ) -> Option<Told> {
         let node = self.acting(step)?;
         let (before, after) = (self.server(node, step - 1)?, self.server(node, step)?);
-        let stored = Vec::from_iter(
-            after.log.iter().filter(|cell| !before.has(cell) && cell.number > before.snapshot),
-        );
-        // The table has only the last entries, so an earlier one may be out of sight.
+        // The table has only the last entries, so an earlier one may be out of sight, before the step or after it.
+        let known = before.log.first().map_or(before.snapshot + 1, |cell| cell.number);
+        let stored =
+            Vec::from_iter(after.log.iter().filter(|cell| cell.number >= known && !before.has(cell)));
         let first = after.log.first().map_or(after.snapshot + 1, |cell| cell.number);
         let stored_range = match stored.last() {
             Some(last) if first > before.last_index().max(after.snapshot) + 1 => {
@@ -36,7 +36,7 @@ impl Model {
             }
             _ => range(&stored),
         };
-        let mut entries = stored_range.map(|range| range + &configuration(&before, &after));
+        let mut entries = stored_range.map(|range| range + &configuration(&stored, &before, &after));
 
         let mut input = self.reply(step).map(|reply| reply.text(Some(before)));
         if let Some(id) = self.step(step)?.event.message().filter(|_| input.is_none()) {
@@ -107,8 +107,8 @@ fn range(cells: &[&Cell]) -> Option<String> {
 }
 
 /// The configuration that new entries bring, after a colon; empty if they bring none.
-fn configuration(before: &Server<'_>, after: &Server<'_>) -> String {
-    let newest = after.log.iter().rfind(|cell| !before.has(cell) && cell.text.ends_with(['L', 'J', 'C']));
+fn configuration(stored: &[&Cell], before: &Server<'_>, after: &Server<'_>) -> String {
+    let newest = stored.iter().rfind(|cell| cell.text.ends_with(['L', 'J', 'C']));
     let Some(newest) = newest else { return String::new() };
 
     // The columns have the configuration that the server is in, which in a flawed one is not that of its newest entry.

@@ -9,15 +9,20 @@ const YES: [&str; 4] = ["success", "grant", "accept", "ok"];
 const NO: [&str; 10] =
     ["reject", "refus", "fail", "denied", "nack", "mismatch", "conflict", "not_", "unsuccess", "err"];
 /// These mean yes only in the name of a flag: a message `AppendAck` may also reject.
-const FLAGS: [&str; 4] = ["ack", "match", "appended", "voted"];
+const FLAGS: [&str; 4] = ["ack", "match", "appended", "vote"];
 const INDEX: [&str; 5] = ["index", "match", "next", "last", "len"];
-const OTHER_NUMBERS: [&str; 10] =
-    ["term", "prev", "conflict", "hint", "commit", "offset", "chunk", "read", "round", "seq"];
+const OTHER_NUMBERS: [&str; 13] = [
+    "term", "prev", "conflict", "hint", "commit", "offset", "chunk", "read", "round", "seq", "entries",
+    "count", "num",
+];
+
+/// A field of a message, by its name.
+type Field<'a> = (&'a str, &'a Entry);
 
 /// A reply that has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::model) struct Reply {
-    /// The sender's term.
+    /// The term that it names, or else its sender's.
     pub(super) term: u64,
     pub(super) answer: Answer,
 }
@@ -60,9 +65,10 @@ impl Model {
             return None;
         }
 
-        let fields = self.fields_of_message(id);
-        let outcome = outcome(self.pool(), &self.message(id).kind, &fields);
-        let has_voted = state.term == asker.term && state.vote == self.address(receiver);
+        let fields = flat(self.pool(), &self.fields_of_message(id));
+        let outcome = outcome(&self.message(id).kind, &fields);
+        let has_flag = fields.iter().any(|(_, value)| matches!(value, Entry::Bool(_)));
+        let has_voted = !has_flag && state.term == asker.term && state.vote == self.address(receiver);
         let answer = match asker.role {
             "pre-candidate" => Answer::PreVote { is_granted: outcome? },
             "candidate" => Answer::Vote { is_granted: outcome.or(has_voted.then_some(true))? },
@@ -70,14 +76,12 @@ impl Model {
             "leader" if state.term == asker.term => {
                 let shared = state.shares(&asker);
                 let has_stored = shared > before.shares(&asker) && state.last_index() == shared;
-                let has_flag =
-                    fields.iter().any(|(_, value)| matches!(self.pool().entry(*value), Some(Entry::Bool(_))));
                 let is_accepted = has_stored || outcome.is_some();
-                let up_to = match named_index(self.pool(), &fields) {
+                let up_to = match named_index(&fields) {
                     // The end of a log may lie beyond what it shares, and only the leader's code says how that is read.
                     Some((name, index)) if index > shared && mentions(name, &["last", "len"]) => return None,
-                    // A design that counts from 0 names one less.
-                    Some((_, index)) if has_stored && index + 1 == shared => shared,
+                    // Either the design counts from 0, or this is a mistake.
+                    Some((_, index)) if has_stored && index + 1 == shared => return None,
                     Some((_, index)) if is_accepted || !has_flag && index <= shared => index,
                     None if is_accepted => shared,
                     _ => return None,
@@ -86,7 +90,8 @@ impl Model {
             }
             _ => return None,
         };
-        Some(Reply { term: state.term, answer })
+        let term = fields.iter().find(|(name, _)| *name == "term").and_then(|(_, value)| number(value));
+        Some(Reply { term: term.unwrap_or(state.term), answer })
     }
 }
 
@@ -113,36 +118,54 @@ fn mentions(name: &str, beginnings: &[&str]) -> bool {
     beginnings.iter().any(|beginning| words.contains(&format!("_{beginning}")))
 }
 
-/// Whether a message says yes, by a flag, a variant or its kind.
-fn outcome(pool: &Values, kind: &str, fields: &[&(String, ValueId)]) -> Option<bool> {
+/// The fields of a message without their `Some`, each followed by those of its variant. The one value of `Accepted(5)` is an index.
+fn flat<'a>(pool: &'a Values, fields: &[&'a (String, ValueId)]) -> Vec<Field<'a>> {
+    let plain = |value: ValueId| match pool.entry(value)? {
+        Entry::Some(inner) => pool.entry(*inner),
+        value => Some(value),
+    };
+
+    let mut all = Vec::new();
+    for (name, value) in fields.iter().filter_map(|(name, value)| Some((name.as_str(), plain(*value)?))) {
+        all.push((name, value));
+        let Entry::Record(variant, inner) = value else { continue };
+        for (name, value) in inner.iter().filter(|_| mentions(variant, &YES)) {
+            let name = if name == "0" && inner.len() == 1 { "index" } else { name };
+            all.extend(plain(*value).map(|value| (name, value)));
+        }
+    }
+    all
+}
+
+/// Whether a message says yes: by a flag or a variant, else by its kind, else by a field with a vaguer name.
+fn outcome(kind: &str, fields: &[Field<'_>]) -> Option<bool> {
     let of_name = |name: &str| match (mentions(name, &NO), mentions(name, &YES)) {
         (true, _) => Some(false),
         (false, true) => Some(true),
         (false, false) => None,
     };
-    let of_field = |(name, value): &&(String, ValueId)| match pool.entry(*value)? {
-        Entry::Bool(flag) => {
-            of_name(name).or(mentions(name, &FLAGS).then_some(true)).map(|means_yes| means_yes == *flag)
-        }
+    let clear = |(name, value): &Field<'_>| match value {
+        Entry::Bool(flag) => of_name(name).map(|means_yes| means_yes == *flag),
         Entry::Record(variant, _) => of_name(variant),
         Entry::None if name.starts_with("match") => Some(false),
         _ => None,
     };
-    fields.iter().find_map(of_field).or_else(|| of_name(kind))
+    let vague = |(name, value): &Field<'_>| match value {
+        Entry::Bool(flag) if mentions(name, &FLAGS) && !mentions(name, &["pre_", "read"]) => Some(*flag),
+        _ => None,
+    };
+    fields.iter().find_map(clear).or_else(|| of_name(kind)).or_else(|| fields.iter().find_map(vague))
+}
+
+fn number(value: &Entry) -> Option<u64> {
+    let Entry::Int(number) = value else { return None };
+    u64::try_from(*number).ok()
 }
 
 /// The last acknowledged index, with the name of its field, if exactly one number looks like one.
-fn named_index<'a>(pool: &Values, fields: &[&'a (String, ValueId)]) -> Option<(&'a str, u64)> {
-    let number = |value: ValueId| {
-        let value = match pool.entry(value)? {
-            Entry::Some(inner) => pool.entry(*inner)?,
-            value => value,
-        };
-        let Entry::Int(number) = value else { return None };
-        u64::try_from(*number).ok()
-    };
+fn named_index<'a>(fields: &[Field<'a>]) -> Option<(&'a str, u64)> {
     let indexes = fields.iter().filter(|(name, _)| mentions(name, &INDEX) && !mentions(name, &OTHER_NUMBERS));
-    let mut named = indexes.filter_map(|(name, value)| Some((name.as_str(), number(*value)?)));
+    let mut named = indexes.filter_map(|(name, value)| Some((*name, number(value)?)));
 
     let (name, index) = named.next().filter(|_| named.next().is_none())?;
     Some((name, index.checked_sub(u64::from(mentions(name, &["next"])))?))
@@ -154,7 +177,6 @@ mod tests {
 
     #[test]
     fn a_name_is_read_word_by_word() {
-        let pool = Values::default();
         for (kind, says) in [
             ("ReplicationAck", None),
             ("Booked", None),
@@ -165,7 +187,18 @@ mod tests {
             ("AppendOk", Some(true)),
             ("vote_granted", Some(true)),
         ] {
-            assert_eq!(outcome(&pool, kind, &[]), says, "{kind}");
+            assert_eq!(outcome(kind, &[]), says, "{kind}");
         }
+    }
+
+    #[test]
+    fn a_number_of_entries_is_no_index_and_a_kind_of_vote_no_outcome() {
+        let (one, two) = (Entry::Int(1), Entry::Int(2));
+        assert_eq!(named_index(&[("prev_log_index", &two), ("entries_len", &one)]), None);
+        assert_eq!(named_index(&[("term", &one), ("next_index", &two)]), Some(("next_index", 1)));
+
+        let (yes, no) = (Entry::Bool(true), Entry::Bool(false));
+        assert_eq!(outcome("Ballot", &[("pre_vote", &no), ("vote", &yes)]), Some(true));
+        assert_eq!(outcome("Reply", &[("is_ack", &yes), ("success", &no)]), Some(false));
     }
 }
