@@ -56,7 +56,8 @@ fn counts(names: &[(&str, &str)]) -> Vec<String> {
     let rename =
         |text: String, (old, new): &(&str, &str)| text.replace(&format!("{old:?}"), &format!("{new:?}"));
     let text = names.iter().fold(include_str!("joint.json").to_owned(), rename);
-    let model = Model::whole(TraceFile::parse("joint.json".as_ref(), text.as_bytes()).unwrap());
+    let model =
+        Model::whole(TraceFile::parse("joint.json".as_ref(), text.as_bytes()).expect("it is a trace"));
 
     let sums = |step| {
         let lines = model.picture(step, Room { width: 120, nodes: 5 });

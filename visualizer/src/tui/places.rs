@@ -95,7 +95,8 @@ impl Places {
             let height = spare(rest, answer);
             places.answer = top(&mut rest, height);
         }
-        if !opened.is_zoomed && !(is_explained && is_covered) && picture > 0 {
+        let is_replaced = opened.is_zoomed || is_explained && is_covered;
+        if !is_replaced && picture > 0 {
             let height = spare(rest, picture + 1);
             places.picture = bottom(&mut rest, height);
         }

@@ -7,8 +7,8 @@ use super::table::{self, Entry, Frame};
 use crate::file::{Cell, Column, Row};
 use crate::model::Model;
 use crate::model::consensus::{Counted, Tally};
+use crate::model::label::abbreviations;
 use crate::model::line::{Line, Role};
-use crate::model::spacetime::abbreviations;
 
 /// The number of steps on each side of the opening one whose fields are measured, in a trace without supplied rows.
 const STEPS_MAX: usize = 250;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Cell, DOWN, LEFT, Model, RIGHT, UP};
+use crate::model::label::abbreviations;
 use crate::model::line::Line;
 
 /// The smallest and the largest distance between two lanes, and the largest if routes of messages pass between them.
@@ -242,27 +243,4 @@ fn most_active(model: &Model, nodes: &[usize], max: usize, near: Option<usize>) 
     active.sort_by_key(|node| (distances[*node], std::cmp::Reverse(model.steps_of(*node).len())));
     active.truncate(max);
     nodes.iter().copied().filter(|node| active.contains(node)).collect()
-}
-
-/// A short name for every node: the shortest unambiguous beginning of its kind, and the number, such as `s1` for `server1`.
-pub fn abbreviations(model: &Model) -> Vec<String> {
-    let split = |node: usize| {
-        let address = model.address(node);
-        let digits = address.find(|c: char| c.is_ascii_digit()).unwrap_or(address.len());
-        address.split_at(digits)
-    };
-    let words: BTreeSet<&str> = (0..model.nodes()).map(|node| split(node).0).collect();
-    let short = |word: &str| {
-        let ends = word.char_indices().map(|(place, c)| place + c.len_utf8());
-        let unique = |end: &usize| words.iter().filter(|other| other.starts_with(&word[..*end])).count() == 1;
-        ends.into_iter().find(unique).map_or(word.to_owned(), |end| word[..end].to_owned())
-    };
-    (0..model.nodes())
-        .map(|node| {
-            let (word, number) = split(node);
-            // Without a number, only the name distinguishes nodes of one kind.
-            let name = if number.is_empty() { word.to_owned() } else { format!("{}{number}", short(word)) };
-            Line::plain(name).text()
-        })
-        .collect()
 }

@@ -14,7 +14,8 @@ use super::line::{Line, Role};
 use super::{Model, pending};
 use crate::file::{Happening, Span};
 
-pub use layout::{Column, Form, Layout, abbreviations};
+pub use super::label::abbreviations;
+pub use layout::{Column, Form, Layout};
 pub use marks::LEGEND;
 pub use routes::Routes;
 
