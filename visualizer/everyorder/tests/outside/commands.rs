@@ -139,7 +139,7 @@ fn the_tutorial_quotes_the_new_project_and_its_output() {
         }
     }
     let why = run(&dir, "everyorder show target/traces/lock-violated.json --plain -c why", 0);
-    assert!(why.contains("mutual exclusion is false since step 9"), "{why}");
+    assert!(why.contains("expected: mutual exclusion") && why.contains("event 9: worker3"), "{why}");
 }
 
 #[test]
