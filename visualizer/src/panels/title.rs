@@ -28,7 +28,7 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
     line.joined(right).fit(style.width, style.more())
 }
 
-/// What is wrong at the present step, or that it reaches the goal.
+/// The verdict on the present step: what is wrong there, or that it reaches the goal.
 fn state(session: &Session, style: RowStyle) -> Line {
     let (model, step) = (session.model(), session.step());
     let (verdict, is_last) = (&model.file().verdict, step == model.len());

@@ -30,7 +30,7 @@ pub(super) struct Places {
     pub(super) footer: Rect,
 }
 
-/// What a person has opened.
+/// The parts of the screen that a person has opened.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Opened {
     /// The panel that gets the keys.

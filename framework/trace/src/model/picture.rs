@@ -129,7 +129,7 @@ impl Model {
         if self.pictures().is_some() { "" } else { self.type_name(node) }
     }
 
-    /// The entries of each table, and the number of nodes for which there is no room.
+    /// The entries of each table, and the number of nodes that do not fit.
     fn grouped(&self, mut blocks: Vec<Block>, room: Room) -> (Vec<Group<'_>>, usize) {
         if let Some(layers) = self.pictures().and(self.layers()) {
             blocks = groups::merged(blocks, &layers.groups);

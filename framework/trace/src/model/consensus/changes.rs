@@ -8,7 +8,7 @@ use crate::values::Entry;
 /// The words for a step.
 #[derive(Default)]
 pub(in crate::model) struct Told {
-    /// What its message means, if the table shows that.
+    /// The meaning of its message, if the table shows that.
     pub(in crate::model) input: Option<String>,
     /// Whether the input says something that the changes do not repeat: a reply, or the entries that were stored.
     pub(in crate::model) needs_input: bool,

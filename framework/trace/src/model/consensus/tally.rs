@@ -6,7 +6,7 @@ use crate::model::Model;
 
 /// The count at one step.
 pub(in crate::model) struct Tally {
-    /// What is counted, such as `s3 counts acks of entry 4`.
+    /// The words before the sums, such as `s3 counts acks of entry 4`.
     pub(in crate::model) subject: String,
     pub(in crate::model) kind: Counted,
     /// The candidate or leader.
@@ -15,7 +15,7 @@ pub(in crate::model) struct Tally {
     pub(in crate::model) sets: Vec<Voters>,
 }
 
-/// What a server counts.
+/// The kind of reply that a server counts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::model) enum Counted {
     Votes,
