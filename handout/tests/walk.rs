@@ -114,7 +114,8 @@ fn a_newcomer_implements_lab_0() {
     let command = text.lines().find_map(|line| line.trim().strip_prefix("next: cargo lab ")).unwrap();
     let (code, steps) = copy.lab(&format!("{command} --plain -c why"));
     assert_eq!(code, Some(0), "{steps}");
-    assert!(steps.contains("every client gets the right results is false since step"), "{steps}");
+    assert!(steps.contains("expected: every client gets the right results"), "{steps}");
+    assert!(steps.contains("event 7: client1 receives"), "{steps}");
     let (code, found) = copy.lab("list");
     assert_eq!((code, found.trim()), (Some(0), "pingpong  Lab 0: ping-pong"));
 
