@@ -143,7 +143,8 @@ fn steps_resizes_copies_and_quits() {
     }
     assert!(tmux.run(&["show-buffer"]).starts_with("step 1 of 5: client1's timer Retry fires"));
     tmux.run(&["resize-window", "-t", "t", "-x", "60", "-y", "15"]);
-    tmux.until_screen("server1 has from-2");
+    // Only the narrow screen wraps the error here.
+    tmux.until_screen("but\n   server1 has from-2");
     // A click on the row of step 3, in columns and rows from 1.
     let row = tmux.screen().lines().position(|line| line.starts_with("  3 ")).unwrap() + 1;
     tmux.type_in(&format!("\u{1b}[<0;10;{row}M\u{1b}[<0;10;{row}m"));

@@ -40,7 +40,7 @@ pub(super) fn diagnosis(explanation: &Explanation, out: &mut Output) -> fmt::Res
     remarks.try_for_each(|remark| writeln!(out, "<p>{}</p>", Escaped(remark)))
 }
 
-/// The whole explanation, as tests print it. The script moves it into its panel.
+/// The whole explanation, as tests print it. The script copies it into its panel.
 pub(super) fn whole(model: &Model, files: &Files, out: &mut Output) -> fmt::Result {
     let lines = match explanation(model, files) {
         Some(explanation) => explanation.lines(Some(model), EXPLANATION_WIDTH),
