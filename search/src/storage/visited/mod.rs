@@ -136,6 +136,14 @@ pub(crate) fn mix(hash: u64) -> u64 {
     mixed ^ (mixed >> 33)
 }
 
+/// Returns zeros in pages that were written to. Otherwise reading a page maps the system's shared page of zeros, and the first write
+/// has to interrupt every other thread to replace that.
+pub(crate) fn written_zeros(len: usize) -> Vec<u32> {
+    let mut zeros = Vec::with_capacity(len);
+    zeros.resize(len, std::hint::black_box(0));
+    zeros
+}
+
 /// The least number of slots.
 const SLOTS_MIN: usize = 32;
 
@@ -368,7 +376,7 @@ impl Shard {
         while needed * 5 > len * 4 {
             len *= 2;
         }
-        std::mem::replace(&mut self.slots, vec![0; len])
+        std::mem::replace(&mut self.slots, written_zeros(len))
     }
 
     /// Puts the number of a record into the first free slot for it.

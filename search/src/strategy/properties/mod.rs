@@ -5,6 +5,7 @@
 //! their locals, and if a step changed a node that it never reads, its answer is that of the state before.
 
 mod memory;
+mod steps;
 mod table;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,18 +13,18 @@ use std::sync::{Mutex, PoisonError};
 
 use framework::Address;
 use framework::sorted::SortedSet;
-use framework::testing::{Event, Outcome, Parts, Predicate, ReadSet, Source, Step, View};
+use framework::testing::{Outcome, Parts, Predicate, ReadSet, Source, View};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::memory::WholeMemory;
 use supervisor::{Activity, Supervision};
 
 use self::memory::{Known, NodeMemory, PairMemory, key_of, locals_of};
-use self::table::Table;
+use self::steps::StepMemory;
 use crate::config::Config;
 use crate::model::digest;
 use crate::model::state::all_up::AllUp;
-use crate::storage::space::{ComponentId, EventId, LocalId, Space, Symmetry};
+use crate::storage::space::{ComponentId, LocalId, Space, Symmetry};
 use framework::testing::guard::{self, Panic};
 
 /// A special property of a state.
@@ -92,14 +93,12 @@ pub(crate) struct Evaluator {
     /// Of each predicate (invariants, goals, prunes) that is a property of every node the answers for each node.
     of_every_node: Vec<Vec<NodeMemory>>,
     whole: Vec<WholeMemory>,
-    steps: Vec<WholeMemory>,
-    /// The steps for which all properties hold that are about one node.
-    node_steps: Table<()>,
+    steps: StepMemory,
     /// The locals of states without a finding, so that one lookup answers for all predicates.
     harmless: WholeMemory<()>,
     /// The locals of states that have the same finding as all their images.
     symmetric: WholeMemory<()>,
-    /// Memory for an image.
+    /// Memory for an image, or for the state after a step.
     image: Vec<ComponentId>,
     key: Vec<LocalId>,
     /// The number of its thread in the pool, in whose cache its answers are; `None` for the caller of the search.
@@ -205,7 +204,7 @@ impl<'s> Properties<'s> {
         self.reads.is_empty() && self.settings.monitors.is_empty()
     }
 
-    /// Lends an evaluator to `work`.
+    /// Lends an evaluator to `work`. That takes a lock, so `work` should be many states or steps.
     pub(crate) fn with_evaluator<R>(&self, work: impl FnOnce(&mut Evaluator) -> R) -> R {
         let idle = || self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         let thread = rayon::current_thread_index();
@@ -225,8 +224,7 @@ impl<'s> Properties<'s> {
                 of_pair: (0..pairs).map(|_| PairMemory::default()).collect(),
                 of_every_node: self.predicates().map(|_| per_node(())).collect(),
                 whole: self.reads.iter().map(|_| WholeMemory::default()).collect(),
-                steps: self.settings.step_invariants.iter().map(|_| WholeMemory::default()).collect(),
-                node_steps: Table::default(),
+                steps: StepMemory::default(),
                 harmless: WholeMemory::default(),
                 symmetric: WholeMemory::default(),
                 image: Vec::new(),
@@ -669,81 +667,6 @@ impl Evaluator {
             memory.remember(&self.key, holds);
         }
         Ok(holds)
-    }
-
-    /// Returns the first step invariant that a step violates, if any, or the name of one that panicked with its
-    /// message.
-    pub(crate) fn check_step(
-        &mut self,
-        properties: &Properties<'_>,
-        space: &Space,
-        before: &[ComponentId],
-        (node, event): (usize, EventId),
-        after: ComponentId,
-    ) -> Option<Result<usize, (String, String)>> {
-        if properties.over.load(Ordering::Relaxed) {
-            return None;
-        }
-        let node_number = u32::try_from(node).expect("at most 250 nodes");
-        let (local, local_after) = (space.local_of(node, before[node]), space.local_of(node, after));
-        let node_key = [node_number, event.number(), local, local_after];
-        let step_key = |key: &mut Vec<LocalId>, read| {
-            key_of(key, space, before, Option::unwrap_or_default(read));
-            key.extend(node_key);
-        };
-        let node_known = self.node_steps.get(&node_key).is_some();
-        let mut any_of_node = false;
-        for (number, predicate) in properties.settings.step_invariants.iter().enumerate() {
-            let of_node = predicate.is_of_node();
-            if of_node && node_known {
-                continue;
-            }
-            any_of_node |= of_node;
-            let memory = &mut self.steps[number];
-            let useful = !of_node && memory.is_useful();
-            let mut answer = None;
-            if useful {
-                step_key(&mut self.key, memory.read);
-                answer = memory.answer(&self.key);
-            }
-            let holds = match answer {
-                Some(holds) => holds,
-                None => {
-                    let mut ids_after = before.to_vec();
-                    if space.links.consume() || space.is_timed() {
-                        space.advance(&mut ids_after, node, event, after);
-                    }
-                    ids_after[node] = after;
-                    let happened: Event = space.event(node, event);
-                    let (state_before, state_after) = (space.state_ref(before), space.state_ref(&ids_after));
-                    let (view_before, view_after) = (View::new(&state_before), View::new(&state_after));
-                    let step = Step { before: &view_before, event: &happened, after: &view_after };
-                    let check = || predicate.check(&step).is_ok();
-                    let holds = properties.guarded(predicate.name(), space, &[before, &ids_after], check);
-                    let read = view_before.read_set().union(view_after.read_set());
-                    properties.note_reader(predicate.name(), read);
-                    let holds = match holds {
-                        Ok(holds) => holds,
-                        Err(panic) => return Some(Err(panic)),
-                    };
-                    if !of_node {
-                        memory.note_read(read);
-                    }
-                    if useful && memory.is_useful() {
-                        step_key(&mut self.key, memory.read);
-                        memory.remember(&self.key, holds);
-                    }
-                    holds
-                }
-            };
-            if !holds {
-                return Some(Ok(number));
-            }
-        }
-        if any_of_node {
-            self.node_steps.insert(&node_key, ());
-        }
-        None
     }
 }
 

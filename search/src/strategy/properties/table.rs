@@ -1,5 +1,7 @@
 //! A hash table for short keys of one length. The keys are in the slots, so a lookup reads one cache line and nothing is allocated.
 
+use crate::storage::visited::written_zeros;
+
 /// The size at which a table no longer fits the cache, and is cleared instead of doubled.
 const WORDS_MAX: usize = 1 << 19;
 
@@ -42,7 +44,7 @@ impl<V: Copy> Table<V> {
             self.values.clear();
         } else if is_full {
             self.slots = SLOTS_MIN.max(self.slots * 2);
-            let old = std::mem::replace(&mut self.words, vec![0; self.slots * (key.len() + 1)]);
+            let old = std::mem::replace(&mut self.words, written_zeros(self.slots * (key.len() + 1)));
             for slot in old.chunks_exact(key.len() + 1).filter(|slot| slot[0] != 0) {
                 self.fill(&slot[1..], slot[0]);
             }

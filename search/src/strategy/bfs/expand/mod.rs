@@ -68,6 +68,12 @@ pub(super) struct Waiting {
     pub(super) miss: Miss,
 }
 
+/// A step that was taken, and the hash of the state after it.
+struct Unchecked {
+    step: Step,
+    hash: u64,
+}
+
 /// A step that violates a step invariant.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) struct ViolatedStep {
@@ -87,6 +93,8 @@ pub(super) struct Output {
     /// The states that may be stuck, if such states are looked for.
     pub(super) still: Vec<StateIndex>,
     pub(super) generated: u64,
+    /// The steps that the step invariants have not seen yet.
+    unchecked: Vec<Unchecked>,
     pub(super) violated_steps: Vec<ViolatedStep>,
     pub(super) predicate_panic: Option<((String, String), StateIndex, usize, EventId)>,
     /// Memory for the state that the current step leads to.
@@ -103,6 +111,7 @@ impl Output {
             observing: Vec::new(),
             still: Vec::new(),
             generated: 0,
+            unchecked: Vec::new(),
             violated_steps: Vec::new(),
             predicate_panic: None,
             after: Vec::new(),
@@ -164,6 +173,7 @@ impl Expander<'_> {
             } else {
                 self.expand_coupled(&block, output);
             }
+            self.check_steps(output);
             Ok(())
         };
         self.engine.pool.try_each(small, outputs.iter_mut().zip(blocks), expand)
@@ -214,6 +224,7 @@ impl Expander<'_> {
             // A step without a successor has turned out to change nothing.
             self.take(ids, self.engine.space.hash_of(ids), (state, miss.node as usize, miss.event), output);
         }
+        self.check_steps(output);
     }
 
     /// Takes a step from the state with these words and this hash. Returns `false` if it has no known successor.
@@ -242,7 +253,7 @@ impl Expander<'_> {
             let hash = step.others.wrapping_add(successor.hash);
             let head = Head { hash, predecessor: state, node, before: ids[node] };
             output.push_candidate(head, ids)[node] = successor.id;
-            self.check_step(ids, step, hash, output);
+            self.note_step(ids, step, hash, output);
             return;
         }
 
@@ -283,29 +294,40 @@ impl Expander<'_> {
         let rest = space.rest_hash(after).wrapping_sub(space.rest_hash(ids));
         let hash = step.others.wrapping_add(successor.hash).wrapping_add(rest);
         output.push_candidate(Head { hash, predecessor: state, node, before: ids[node] }, after);
-        self.check_step(ids, step, hash, output);
+        self.note_step(ids, step, hash, output);
     }
 
-    /// Checks the step invariants on a step to the state with this hash.
+    /// Keeps a step to the state with this hash for the step invariants, if there are any.
     #[inline]
-    fn check_step(&self, ids: &[ComponentId], step: Step, hash: u64, output: &mut Output) {
-        let Engine { space, properties, settings, .. } = self.engine;
-        let Step { state, node, event, successor, .. } = step;
-        if settings.step_invariants.is_empty() || space.stutters(ids, node, event, Some(successor.id)) {
+    fn note_step(&self, ids: &[ComponentId], step: Step, hash: u64, output: &mut Output) {
+        let Engine { space, settings, .. } = self.engine;
+        let Step { node, event, successor, .. } = step;
+        if !settings.step_invariants.is_empty() && !space.stutters(ids, node, event, Some(successor.id)) {
+            output.unchecked.push(Unchecked { step, hash });
+        }
+    }
+
+    /// Checks the step invariants on the steps that were kept.
+    fn check_steps(&self, output: &mut Output) {
+        if output.unchecked.is_empty() {
             return;
         }
 
-        let finding = properties.with_evaluator(|evaluator| {
-            evaluator.check_step(properties, space, ids, (node, event), successor.id)
+        let Engine { space, properties, .. } = self.engine;
+        properties.with_evaluator(|evaluator| {
+            for Unchecked { step, hash } in output.unchecked.drain(..) {
+                let Step { state, node, event, successor, .. } = step;
+                let ids = self.storage.components(state);
+                match evaluator.check_step(properties, space, ids, (node, event), successor.id) {
+                    None => {}
+                    Some(Ok(invariant)) => {
+                        output.violated_steps.push(ViolatedStep { invariant, hash, state, node, event });
+                    }
+                    Some(Err(panic)) => {
+                        output.predicate_panic.get_or_insert((panic, state, node, event));
+                    }
+                }
+            }
         });
-        match finding {
-            None => {}
-            Some(Ok(invariant)) => {
-                output.violated_steps.push(ViolatedStep { invariant, hash, state, node, event });
-            }
-            Some(Err(panic)) => {
-                output.predicate_panic.get_or_insert((panic, state, node, event));
-            }
-        }
     }
 }
