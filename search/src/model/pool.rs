@@ -1,5 +1,6 @@
 //! The threads of a search, and the watchdog that notices when a handler on one of them does not return.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -7,7 +8,7 @@ use std::time::{Duration, Instant};
 use crossbeam::utils::CachePadded;
 use framework::sorted::SortedMap;
 use framework::testing::{Event, Local};
-use rayon::{ThreadPool, ThreadPoolBuilder};
+use rayon::{ThreadPool, ThreadPoolBuilder, Yield};
 use supervisor::{Stopwatch, Supervision};
 
 use crate::model::channel;
@@ -22,6 +23,12 @@ const CALLS_PER_TASK: usize = 64;
 
 /// The number of tasks for each thread, so that no thread waits long for the others.
 const TASKS_PER_THREAD: usize = 8;
+
+/// The time for which a thread [stays awake](stay_awake).
+const AWAKE: Duration = Duration::from_millis(2);
+
+/// The number of pauses between two looks for a task.
+const SPINS: u32 = 200;
 
 /// The least number of checks, within the time limit of a handler, whether the same handler still runs.
 const LOOKS: u32 = 10;
@@ -136,9 +143,23 @@ impl Pool {
                 indexes.take_while(|index| *index < start(share + 1)).for_each(work);
             }
         };
+
+        let helpers = &AtomicUsize::new(shares - 1);
         threads.in_place_scope(|scope| {
-            (1..shares).for_each(|share| scope.spawn(move |_| take_part(share)));
+            for share in 1..shares {
+                scope.spawn(move |_| {
+                    take_part(share);
+                    stay_awake();
+                    helpers.fetch_sub(1, Ordering::Relaxed);
+                });
+            }
             take_part(0);
+
+            // The end of the scope would put this thread to sleep.
+            let done = Instant::now();
+            while helpers.load(Ordering::Relaxed) > 0 && done.elapsed() < AWAKE {
+                spin();
+            }
         });
     }
 
@@ -229,6 +250,40 @@ impl Pool {
         }
         Ok(results.into_iter().flatten().collect())
     }
+}
+
+/// Keeps a thread of the pool looking for tasks for a short while after its current one.
+///
+/// The phases of a search take a few milliseconds each, and waking a thread for the next would take a tenth of that.
+fn stay_awake() {
+    thread_local!(static IS_AWAKE: Cell<bool> = const { Cell::new(false) });
+    if IS_AWAKE.get() {
+        return;
+    }
+
+    rayon::spawn(|| {
+        if IS_AWAKE.replace(true) {
+            return;
+        }
+
+        let mut last_task = Instant::now();
+        while last_task.elapsed() < AWAKE {
+            match rayon::yield_now() {
+                Some(Yield::Executed) => last_task = Instant::now(),
+                _ => spin(),
+            }
+        }
+        IS_AWAKE.set(false);
+    });
+}
+
+/// Waits for some microseconds, and lets other threads have the core. The benchmark of threads recognizes idle time by this name.
+#[inline(never)]
+fn spin() {
+    for _ in 0..SPINS {
+        std::hint::spin_loop();
+    }
+    std::thread::yield_now();
 }
 
 /// Tries the events of a trial, which has number `t`.

@@ -304,54 +304,44 @@ impl Components {
         Some(id)
     }
 
-    /// Notes the successors of a component for some events: `None` for events that change nothing.
+    /// Notes the successors of a component for some events, in their order: `None` for events that change nothing.
     pub(super) fn learn(
         &mut self,
         layout: &Layout,
         id: ComponentId,
-        learned: impl Iterator<Item = (EventId, Option<Successor>)>,
+        learned: &mut Vec<(EventId, Option<Successor>)>,
     ) {
-        let start = id as usize * layout.stride;
-        let mut successors: Vec<(EventId, Successor)> = Vec::new();
-        for (event, successor) in learned {
-            match successor {
-                Some(successor) => successors.push((event, successor)),
-                None => {
-                    let mask = start + layout.no_op(event.group());
-                    set_bit(&mut self.records[mask..mask + layout.words(event.group())], event.bit());
-                }
-            }
-        }
-        if successors.is_empty() {
+        let record = id as usize * layout.stride;
+        let known = layout.all_known().start + record..layout.all_known().end + record;
+        let old_len = count_ones(&self.records[known.clone()]);
+
+        learned.retain(|(event, successor)| {
+            let group = event.group();
+            let mask = record + if successor.is_some() { layout.known(group) } else { layout.no_op(group) };
+            set_bit(&mut self.records[mask..mask + layout.words(group)], event.bit());
+            successor.is_some()
+        });
+        if learned.is_empty() {
             return;
         }
-        // The old row and the new successors are merged by the place of their bits.
-        let known = start + layout.all_known().start..start + layout.all_known().end;
-        let place =
-            |event: EventId| (layout.known(event.group()) - layout.all_known().start) * 64 + event.bit();
-        successors.sort_unstable_by_key(|(event, _)| place(*event));
-        let old_len = count_ones(&self.records[known.clone()]);
-        let new_len = old_len + successors.len();
-        let old_start = self.records[start + ROW];
-        let old: Vec<Successor> = self.rows[as_index(old_start)..as_index(old_start) + old_len].to_vec();
-        let mut row = Vec::with_capacity(new_len);
-        let mut added = successors.iter().map(|(event, successor)| (place(*event), *successor)).peekable();
-        let mut old_successors = old.into_iter();
-        for_each_bit(&self.records[known.clone()], |bit| {
-            while let Some((_, successor)) = added.next_if(|(place, _)| *place < bit) {
-                row.push(successor);
-            }
-            row.extend(old_successors.next());
-        });
-        row.extend(added.map(|(_, successor)| successor));
-        for (event, _) in &successors {
-            let mask = start + layout.known(event.group());
-            set_bit(&mut self.records[mask..mask + layout.words(event.group())], event.bit());
+
+        let old_start = self.records[record + ROW];
+        let start = self.row_place(old_start, old_len, old_len + learned.len());
+        self.records[record + ROW] = start as u64;
+
+        // From the end, since the row may stay in its place. The rank of a successor is the number of known bits before its own.
+        let mut unmoved = old_len;
+        for (earlier, (event, successor)) in learned.iter().enumerate().rev() {
+            let word = record + layout.known(event.group()) + event.bit() / 64;
+            let lower_bits = self.records[word] & ((1 << (event.bit() % 64)) - 1);
+            let rank = count_ones(&self.records[known.start..word]) + lower_bits.count_ones() as usize;
+
+            let old = as_index(old_start) + rank - earlier..as_index(old_start) + unmoved;
+            self.rows.copy_within(old, start + rank + 1);
+            self.rows[start + rank] = successor.expect("the others were removed");
+            unmoved = rank - earlier;
         }
-        assert_eq!(row.len(), new_len);
-        let place = self.row_place(old_start, old_len, new_len);
-        self.rows[place..place + new_len].copy_from_slice(&row);
-        self.records[start + ROW] = place as u64;
+        self.rows.copy_within(as_index(old_start)..as_index(old_start) + unmoved, start);
     }
 
     /// Returns the place of a row that grows from `old_len` to `new_len`. Lengths are rounded up to powers of two.

@@ -21,6 +21,7 @@ pub(crate) mod pile;
 mod queues;
 mod resolve;
 mod steps;
+mod successors;
 mod symmetry;
 pub(crate) mod varied;
 mod zones;
@@ -46,6 +47,7 @@ use crate::config::{Capacity, Config};
 use crate::model::faults::{Faults, Used};
 use crate::model::ignored::Ignored;
 use crate::model::observe;
+use crate::model::pool::Pool;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
 pub(crate) use components::{
@@ -88,6 +90,9 @@ impl From<u32> for EventId {
         Self((stored >> BIT_BITS) << 30 | (stored >> 22) << BIT_BITS | stored & ((1 << BIT_BITS) - 1))
     }
 }
+
+/// The number of known steps from which freeing the tables takes longer than waking a thread.
+const LARGE_TABLES: u64 = 10_000;
 
 /// The most groups of events.
 const GROUPS_MAX: usize = 1 << (32 - BIT_BITS);
@@ -145,7 +150,7 @@ pub(crate) struct LocalEntry {
 /// The effect of an event on a local, if it has one; known for all components that share the local.
 #[derive(Clone, Debug)]
 pub(crate) enum Transition {
-    Change { local: LocalId, sent: Box<[(u16, u32)]> },
+    Change { local: LocalId, sent: Arc<[(u16, u32)]> },
     Fault,
 }
 
@@ -658,31 +663,7 @@ impl Space {
         base: Option<ComponentId>,
         sent: &[(u16, u32)],
     ) -> Option<ComponentId> {
-        let NodeSpace { locals, components, no_ops, salt, .. } = &mut self.nodes[i];
-        let entry = &mut locals[local as usize];
-        let layout = &self.layouts[i];
-        let hash = entry.hash;
-        let masks = layout.masks();
-        let count = components.len();
-        let component = components.intern(
-            layout,
-            LocalPart {
-                id: local,
-                timers: &entry.own_events,
-                no_ops: &no_ops[local as usize * masks..(local as usize + 1) * masks],
-            },
-            base,
-            sent,
-            |sum| {
-                let mut content = [0; 16];
-                content[..8].copy_from_slice(&hash.to_le_bytes());
-                content[8..].copy_from_slice(&sum.to_le_bytes());
-                xxh3_64_with_seed(&content, *salt)
-            },
-            |receiver, bit| self.messages.hash(i, receiver, bit),
-        );
-        entry.components += u32::from(components.len() > count);
-        component
+        self.nodes[i].intern_component((i, &self.layouts[i], &self.messages), local, base, sent)
     }
 
     /// Returns the component of node `i` that has the same local and has sent nothing.
@@ -837,6 +818,11 @@ impl Space {
         found
     }
 
+    /// Frees the tables of the nodes, on all threads.
+    pub(crate) fn free(self, pool: &Pool) {
+        pool.map(self.memo_misses < LARGE_TABLES, self.nodes, drop);
+    }
+
     /// Returns the approximate bytes in use.
     pub(crate) fn bytes(&self) -> u64 {
         let nodes: usize = self
@@ -856,6 +842,40 @@ impl Space {
 }
 
 impl NodeSpace {
+    /// Does the work of [`Space::intern_component`].
+    fn intern_component(
+        &mut self,
+        (i, layout, messages): (usize, &Layout, &Messages),
+        local: LocalId,
+        base: Option<ComponentId>,
+        sent: &[(u16, u32)],
+    ) -> Option<ComponentId> {
+        let NodeSpace { locals, components, no_ops, salt, .. } = self;
+        let entry = &mut locals[local as usize];
+        let hash = entry.hash;
+        let masks = layout.masks();
+        let count = components.len();
+        let component = components.intern(
+            layout,
+            LocalPart {
+                id: local,
+                timers: &entry.own_events,
+                no_ops: &no_ops[local as usize * masks..(local as usize + 1) * masks],
+            },
+            base,
+            sent,
+            |sum| {
+                let mut content = [0; 16];
+                content[..8].copy_from_slice(&hash.to_le_bytes());
+                content[8..].copy_from_slice(&sum.to_le_bytes());
+                xxh3_64_with_seed(&content, *salt)
+            },
+            |receiver, bit| messages.hash(i, receiver, bit),
+        );
+        entry.components += u32::from(components.len() > count);
+        component
+    }
+
     /// Returns the number of a timer among the node's own events.
     fn intern_timer(&mut self, timer: &PendingTimer) -> u32 {
         let next = u32::try_from(self.own_events.len()).expect("fewer than 2^20 different timers");

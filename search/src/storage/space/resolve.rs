@@ -1,5 +1,6 @@
 //! Works out the unknown steps that an expansion met: runs handlers and interns the results.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use framework::order;
@@ -8,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
 use tracefile::numbers::{bytes, counted};
 
-use super::components::{FaultyEvents, Source, Successor};
-use super::outboxes::NO_OUTBOX;
+use super::components::{FaultyEvents, Source};
+use super::successors::STEPS_PER_TASK;
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
@@ -101,57 +102,7 @@ impl Space {
         };
         self.prove_symmetry(&worked_out, pool, handler_time);
         self.widen();
-        let mut faults = Vec::new();
-        let mut learned: Vec<(EventId, Option<Successor>)> = Vec::new();
-        for of_component in misses.chunk_by(|a, b| (a.node, a.component) == (b.node, b.component)) {
-            let Miss { node, component, .. } = of_component[0];
-            let i = node as usize;
-            let local = self.local_of(i, component);
-            let begin = worked_out.partition_point(|(n, l, ..)| (*n, *l) < (node, local));
-            let len = worked_out[begin..].partition_point(|(n, l, ..)| (*n, *l) == (node, local));
-            let of_local = &worked_out[begin..begin + len];
-            learned.clear();
-            for miss in of_component {
-                if self.is_no_op(i, local, miss.event) {
-                    learned.push((miss.event, None));
-                    continue;
-                }
-                let transition = match of_local.binary_search_by_key(&miss.event, |(_, _, event, _)| *event) {
-                    Ok(found) => of_local[found].3.clone(),
-                    Err(_) => self.nodes[i].transitions.get(&(local, miss.event)).cloned(),
-                };
-                // A crash in `recover` may only use up a restart, which can cause a deadlock.
-                let is_step = self.sees_all
-                    || self.moves_deadline(i, component, miss.event)
-                    || self.seeks_deadlocks && self.crashes(miss.event);
-                let stays = is_step.then_some(component);
-                let mut sends = NO_OUTBOX;
-                let successor = match transition.expect("every missing transition was worked out") {
-                    Transition::Change { local, sent } if self.links.consume() => {
-                        sends = self.note_sends(i, &sent);
-                        let is_step = sends != NO_OUTBOX || self.consumed(i, miss.event).is_some();
-                        self.intern_component(i, local, Some(component), &[])
-                            .inspect(|successor| self.include_successor(i, *successor))
-                            .or(is_step.then_some(component))
-                            .or(stays)
-                    }
-                    Transition::Change { local, sent } => {
-                        let successor = self.intern_component(i, local, Some(component), &sent);
-                        successor.inspect(|successor| self.include_successor(i, *successor)).or(stays)
-                    }
-                    Transition::Fault => {
-                        let (kind, problem) = self.problems[&(i, local, miss.event)].clone();
-                        faults.push(Fault { miss: *miss, kind, problem });
-                        None
-                    }
-                };
-                let components = &self.nodes[i].components;
-                let successor = successor.map(|id| Successor { hash: components.hash(id), id, sent: sends });
-                learned.push((miss.event, successor));
-            }
-            let layout = &self.layouts[i];
-            self.nodes[i].components.learn(layout, component, learned.iter().copied());
-        }
+        let faults = self.enter(misses, &worked_out, pool);
         self.remember(worked_out);
         faults
     }
@@ -190,16 +141,15 @@ impl Space {
         pool: &mut Pool,
         handler_time: Duration,
     ) -> Result<Vec<WorkedOut>, Fault> {
-        let mut wanted: Vec<(u32, LocalId, EventId)> = misses
-            .iter()
-            .filter_map(|miss| {
-                let i = miss.node as usize;
-                let local = self.local_of(i, miss.component);
-                let known = self.is_no_op(i, local, miss.event)
-                    || self.nodes[i].transitions.contains_key(&(local, miss.event));
-                (!known).then_some((miss.node, local, miss.event))
-            })
-            .collect();
+        let unknown_call = |miss: &Miss| {
+            let i = miss.node as usize;
+            let local = self.local_of(i, miss.component);
+            let known = self.is_no_op(i, local, miss.event)
+                || self.nodes[i].transitions.contains_key(&(local, miss.event));
+            (!known).then_some((miss.node, local, miss.event))
+        };
+        let unknown_calls = |misses: &[Miss]| Vec::from_iter(misses.iter().filter_map(unknown_call));
+        let mut wanted: Vec<Call> = pool.map(false, misses.chunks(STEPS_PER_TASK), unknown_calls).concat();
         wanted.sort_unstable();
         wanted.dedup();
         let mut worked_out = self.avoid_fatal(&mut wanted, misses, pool.supervision())?;
@@ -274,7 +224,7 @@ impl Space {
                         if event.group() < self.outboxes.len()
                             || self.sees_all && self.faults_of(*event) == 0 =>
                     {
-                        Some(Transition::Change { local, sent: Box::default() })
+                        Some(Transition::Change { local, sent: Arc::default() })
                     }
                     Effect::None => self.no_op(i, local, *event),
                     Effect::Panicked(problem) if self.ignored.has_panic(&problem) => {

@@ -628,7 +628,7 @@ impl Space {
                 }
                 if let Some(Transition::Change { local, sent }) = transition {
                     space.include_local(symmetry, (i, *local))?;
-                    for message in sent {
+                    for message in sent.iter() {
                         space.include_message(symmetry, i, *message)?;
                     }
                 }

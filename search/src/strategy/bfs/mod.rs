@@ -442,7 +442,7 @@ impl<'s> Bfs<'s> {
         let room = self.engine.settings.max_states.map(|max| max.saturating_sub(self.states));
         let cut = room.filter(|room| *room < added);
         if let Some(room) = cut {
-            self.storage.cut(&self.engine.space, room, &mut self.digests[depth as usize])?;
+            self.storage.cut(&self.engine, room, &mut self.digests[depth as usize])?;
             added = room;
         }
         self.states += added;

@@ -1,5 +1,6 @@
 //! State storage: the shards of the visited set, in memory, spilled to disk, or owned by other processes.
 
+use std::cell::RefCell;
 use std::ops::Range;
 
 use crate::results::Verdict;
@@ -12,6 +13,11 @@ use crate::storage::visited::{
 };
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Engine, Path};
+
+thread_local! {
+    /// The candidates of one shard. Freeing them would return their pages to the system, which interrupts every other thread.
+    static CANDIDATES: RefCell<Vec<u32>> = const { RefCell::new(Vec::new()) };
+}
 
 /// The visited states of a search.
 pub(crate) struct Storage<'s> {
@@ -154,10 +160,12 @@ impl<'s> Storage<'s> {
         let (hash_of, covers) = (engine.space.hasher(), engine.space.covering());
         // One long list for each shard: while one candidate is looked up, the memory for later ones is fetched.
         let insert = |(number, shard): (usize, &mut Shard)| {
-            let mut all = Vec::with_capacity(reached.iter().map(|block| block[number].len()).sum());
-            reached.iter().for_each(|block| all.extend_from_slice(&block[number]));
-            engine.space.order_by_zone(&mut all, candidate::HEAD);
-            shard.insert_uncovered(&all, &hash_of, covers.as_deref());
+            CANDIDATES.with_borrow_mut(|all| {
+                all.clear();
+                reached.iter().for_each(|block| all.extend_from_slice(&block[number]));
+                engine.space.order_by_zone(all, candidate::HEAD);
+                shard.insert_uncovered(all, &hash_of, covers.as_deref());
+            });
         };
         engine.pool.map(small, self.shards.iter_mut().enumerate(), insert);
         Ok(())
@@ -195,14 +203,18 @@ impl<'s> Storage<'s> {
 
     /// Keeps only the `room` new states with the least hashes: the same ones on every machine. The others stay in the
     /// table, but count as never reached, also in the digest of their level.
-    pub(super) fn cut(&mut self, space: &Space, room: u64, digest: &mut u64) -> Fallible<()> {
-        let mut added: Vec<(u64, usize, u32)> = Vec::new();
-        for (number, shard) in self.shards.iter().enumerate() {
-            added.extend(shard.new.clone().map(|r| (space.hash_of(shard.key(r)), number, r)));
-        }
+    pub(super) fn cut(&mut self, engine: &Engine<'_>, room: u64, digest: &mut u64) -> Fallible<()> {
+        let new_states = |(number, shard): (usize, &Shard)| {
+            Vec::from_iter(
+                shard.new.clone().map(|record| (engine.space.hash_of(shard.key(record)), number, record)),
+            )
+        };
+        let added = engine.pool.map(false, self.shards.iter().enumerate(), new_states).concat();
         let mut added = self.peers.concat(added)?;
-        added.sort_unstable();
-        for (hash, number, record) in added.into_iter().skip(usize::try_from(room).unwrap_or(usize::MAX)) {
+
+        let room = usize::try_from(room).expect("it is less than the new states");
+        added.select_nth_unstable(room);
+        for &(hash, number, record) in &added[room..] {
             *digest = digest.wrapping_sub(mix(hash));
             if self.peers.has(number) {
                 self.shards[number].skip(record);

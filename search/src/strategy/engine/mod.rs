@@ -302,7 +302,7 @@ impl<'s> Engine<'s> {
         let report = || {
             unserialized = self.space.unserialized(&starts[0]);
             Coverage {
-                most_varied: if is_too_large { most_varied(&self.space) } else { None },
+                most_varied: if is_too_large { most_varied(&self.space, &self.pool) } else { None },
                 ignored_fields: unserialized.list(),
                 ..self.coverage(&starts[0], exhausted)
             }

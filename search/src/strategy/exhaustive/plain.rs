@@ -15,6 +15,9 @@ use crate::strategy::engine::Engine;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::properties::{Finding, Properties};
 
+/// The number of states from which freeing them takes longer than waking a thread.
+const LARGE: u64 = 100_000;
+
 /// Returns the report of a search, with the remarks that do not depend on how it was planned.
 pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Searched {
     refuse_if_lost(&bfs.engine, &mut results);
@@ -22,7 +25,7 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
         if results.verdict == Verdict::Exhausted { goal_depths(&bfs, starts) } else { Vec::new() };
     let work = bfs.work();
 
-    let Engine { settings, space, pruned, undecodable, .. } = bfs.engine;
+    let Engine { settings, space, pool, pruned, undecodable, .. } = bfs.engine;
     let actions = ActionUse::of_tables(&starts[0], &space);
     let excludes = pruned[..settings.assumptions.len()].iter().any(|states| *states > 0);
     let may_miss_deadlock = settings.stuck.is_some()
@@ -45,6 +48,9 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
         work,
         ..Remarks::default()
     };
+
+    pool.map(results.stats.states < LARGE, bfs.storage.shards, drop);
+    space.free(&pool);
     Searched { remarks, ..Searched::of(results) }
 }
 

@@ -72,6 +72,8 @@ const FIRST_REFINEMENT: u64 = 100;
 /// A reduced search.
 pub(crate) struct Reduced<'s> {
     pub(crate) engine: Engine<'s>,
+    /// The emptied lists of each shard's candidates, whose memory the next round reuses.
+    spare_lists: Vec<Vec<Candidate>>,
     peers: &'s Peers,
     files: Option<&'s mut Files>,
     visited: Visited,
@@ -126,6 +128,7 @@ impl<'s> Reduced<'s> {
             Visited { effects: Effects::new(&engine, kinds.as_ref()), shards, ..Visited::default() };
         Self {
             engine,
+            spare_lists: Vec::new(),
             peers: Peers::none(),
             files: None,
             visited,
@@ -240,16 +243,19 @@ impl<'s> Reduced<'s> {
 
     fn admit_starts(&mut self) -> Result<(), Stop> {
         let own = self.visited.starts.iter().filter(|start| self.peers.has(shard_for(start.hash)));
-        self.admit(own.cloned().collect())
+        self.admit(Vec::from_iter(own.cloned()))
     }
 
     /// Expands some states of a rank, and admits their successors.
     fn round(&mut self, rank: Rank) -> Result<(), Stop> {
-        let mut states = Vec::new();
-        for (number, shard) in self.visited.shards.iter_mut().enumerate() {
-            states.extend(shard.dequeue(rank, BLOCK).into_iter().map(|record| state_index(number, record)));
-        }
-        let expanded = loop {
+        let dequeue = |(number, shard): (usize, &mut Shard)| {
+            Vec::from_iter(shard.dequeue(rank, BLOCK).into_iter().map(|record| state_index(number, record)))
+        };
+        let is_small = self.visited.states < (SHARDS * BLOCK) as u64;
+        let states =
+            self.engine.pool.map(is_small, self.visited.shards.iter_mut().enumerate(), dequeue).concat();
+
+        let mut expanded = loop {
             let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
             let kinds = self.kinds.as_ref();
             let mut expanded = engine.pool.map(states.len() < SMALL, states.chunks(TASK), |states| {
@@ -269,25 +275,33 @@ impl<'s> Reduced<'s> {
                 }
             }
         };
-        let mut candidates = Vec::with_capacity(expanded.iter().map(|block| block.candidates.len()).sum());
+
         let mut hits = Vec::new();
-        for block in expanded {
+        for block in &mut expanded {
             self.visited.generated += block.generated;
             self.comparisons += block.work;
-            candidates.extend(block.candidates);
-            hits.extend(block.hits);
+            hits.append(&mut block.hits);
         }
         self.judge(self.peers.concat(hits)?)?;
-        self.admit(self.peers.route(candidates, |candidate| shard_for(candidate.hash))?)
+
+        let candidates = expanded.into_iter().flat_map(|block| block.candidates);
+        if self.peers.is_alone() {
+            return self.admit(candidates);
+        }
+        self.admit(self.peers.route(candidates.collect(), |candidate| shard_for(candidate.hash))?)
     }
 
     /// Adds the undominated candidates, and runs the handlers that their saturation needs.
-    fn admit(&mut self, candidates: Vec<Candidate>) -> Result<(), Stop> {
+    fn admit(&mut self, candidates: impl IntoIterator<Item = Candidate>) -> Result<(), Stop> {
         // A predicate is skipped at a candidate by what it has read at the state before, which has to be known by now.
         self.share_reads()?;
-        let mut waiting: [_; SHARDS] =
-            std::array::from_fn(|_| Vec::with_capacity(candidates.len() * 3 / 2 / SHARDS));
-        candidates.into_iter().for_each(|candidate| waiting[shard_for(candidate.hash)].push(candidate));
+
+        let mut waiting = std::mem::take(&mut self.spare_lists);
+        waiting.resize_with(SHARDS, Vec::new);
+        for candidate in candidates {
+            waiting[shard_for(candidate.hash)].push(candidate);
+        }
+
         let mut active: Vec<usize> = (0..SHARDS).collect();
         while !active.is_empty() {
             // The shards share what is left of the budget, so that it is spent exactly, in the same way on every machine.
@@ -332,6 +346,8 @@ impl<'s> Reduced<'s> {
             self.learn(&unknown)?;
             self.show_silent(unseen)?;
         }
+
+        self.spare_lists = waiting;
         Ok(())
     }
 
