@@ -26,6 +26,8 @@ pub(super) struct Network {
 pub(super) enum Shape {
     /// Each machine has its own rules, and two neighbors.
     Sparse,
+    /// The same, and a third of the rules begin with a choice between two reactions.
+    Choosing,
     /// All have the same rules, and send to all others or reply.
     Alike,
     /// The same, but the last one sends its replies in the opposite order.
@@ -67,31 +69,51 @@ pub(super) struct Reached {
     pub(super) ends: BTreeSet<Vec<u8>>,
 }
 
+impl Shape {
+    fn is_sparse(self) -> bool {
+        matches!(self, Self::Sparse | Self::Choosing)
+    }
+}
+
+impl Input {
+    fn kind(self) -> u8 {
+        match self {
+            Self::Tick => 0,
+            Self::Message { value, .. } => 1 + value,
+        }
+    }
+}
+
 impl Network {
     pub(super) fn draw(shape: Shape, dice: &mut Dice) -> Self {
-        let nodes = if shape == Shape::Sparse { dice.pick(&[3, 4, 4, 5]) } else { dice.pick(&[2, 3]) };
+        let nodes = if shape.is_sparse() { dice.pick(&[3, 4, 4, 5]) } else { dice.pick(&[2, 3]) };
         Self { seed: dice.roll(), nodes, shape }
     }
 
+    /// Returns the number of reactions among which a machine chooses.
+    fn options(self, node: u8, mode: u8, input: Input) -> u8 {
+        let dice = &mut Dice::keyed(self.seed, &[b'c', node, mode, input.kind()]);
+        if self.shape == Shape::Choosing { dice.pick(&[1, 1, 2]) } else { 1 }
+    }
+
     /// Returns the next mode of a machine, and its sends.
-    fn react(self, node: u8, mode: u8, input: Input) -> (u8, Vec<Send>) {
-        let rules = if self.shape == Shape::Sparse { node } else { 0 };
-        let kind = match input {
-            Input::Tick => 0,
-            Input::Message { value, .. } => 1 + value,
-        };
-        let dice = &mut Dice::keyed(self.seed, &[rules, mode, kind]);
+    fn react(self, node: u8, mode: u8, input: Input, option: u8) -> (u8, Vec<Send>) {
+        let rules = if self.shape.is_sparse() { node } else { 0 };
+        let dice = &mut Dice::keyed(self.seed, &[rules, mode, input.kind()]);
         if matches!(input, Input::Tick) && !dice.once_in(if mode == 0 { 1 } else { 3 }) {
             return (mode, Vec::new());
         }
 
+        if option > 0 {
+            *dice = Dice::new(dice.roll());
+        }
         let higher = (mode + 1).min(MODES - 1);
         let any = dice.below(MODES);
         let next = dice.pick(&[mode, higher, higher, any]);
 
         let sends = match input {
             _ if dice.once_in(if next > mode { 4 } else { 1 }) && !dice.once_in(3) => Vec::new(),
-            _ if self.shape == Shape::Sparse => {
+            _ if self.shape.is_sparse() => {
                 let count = dice.pick(&[1, 1, 2]);
                 (0..count).map(|_| (self.neighbor(node, dice.below(2)), dice.below(2))).collect()
             }
@@ -156,8 +178,14 @@ impl Network {
         found
     }
 
-    fn handle(self, mut world: World, node: u8, input: Input, loses: bool) -> Vec<World> {
-        let (mode, sends) = self.react(node, world.modes[usize::from(node)], input);
+    fn handle(self, world: World, node: u8, input: Input, loses: bool) -> Vec<World> {
+        let mode = world.modes[usize::from(node)];
+        let reactions =
+            (0..self.options(node, mode, input)).map(|option| self.react(node, mode, input, option));
+        reactions.flat_map(|reaction| Self::apply(world.clone(), node, reaction, loses)).collect()
+    }
+
+    fn apply(mut world: World, node: u8, (mode, sends): (u8, Vec<Send>), loses: bool) -> Vec<World> {
         world.modes[usize::from(node)] = mode;
 
         let mut worlds = vec![world];
@@ -199,7 +227,11 @@ pub(super) struct Machine {
 
 impl Machine {
     fn take(&mut self, input: Input, ctx: &mut Context<u8, ()>) {
-        let (mode, sends) = self.network.react(number(ctx.address()), self.mode, input);
+        let node = number(ctx.address());
+        let options = self.network.options(node, self.mode, input);
+        let option = if options > 1 { ctx.choose(0..options) } else { 0 };
+
+        let (mode, sends) = self.network.react(node, self.mode, input, option);
         self.mode = mode;
         sends.into_iter().for_each(|(to, value)| ctx.send(address(to), value));
     }
@@ -208,6 +240,7 @@ impl Machine {
 impl Node for Machine {
     type Message = u8;
     type Timer = ();
+    const CHOOSES: bool = true;
 
     fn init(&mut self, ctx: &mut Context<u8, ()>) {
         ctx.set_timer((), Duration::from_secs(1));

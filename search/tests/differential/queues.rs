@@ -31,6 +31,11 @@ fn draw(seed: u64, shape: Shape, bound: Option<Bound>) -> (Network, Reached) {
     }
 }
 
+/// Draws such a network with few links, in which the machines choose if the seed is odd.
+fn draw_sparse(seed: u64) -> (Network, Reached) {
+    draw(seed, if seed % 2 == 1 { Shape::Choosing } else { Shape::Sparse }, None)
+}
+
 fn start(network: Network) -> State {
     State::initial(&network.system(Links::ReliableFifo)).unwrap()
 }
@@ -53,34 +58,45 @@ fn noting() -> (Predicate, Arc<Mutex<BTreeSet<Vec<u8>>>>) {
     (predicate, seen)
 }
 
+fn compare_local_states_and_ends(seed: u64, tally: &mut Tally) {
+    let (network, reached) = draw_sparse(seed);
+    let _doing = Doing(&|| format!("seed {seed}: {network:?}"));
+
+    let locals = Arc::new(Mutex::new(BTreeSet::new()));
+    let noted = Arc::clone(&locals);
+    let of_each = Predicate::for_each("noted", move |address, machine: &Machine| {
+        noted.lock().unwrap().insert((number(address), machine.mode));
+        true.into()
+    });
+    let (of_ends, ends) = noting();
+    let mut settings = Settings::default().threads(1).invariant(of_each);
+    settings.stuck = Some(vec![of_ends]);
+    let results = with_persistent_sets(network, &settings);
+
+    assert_eq!(results.verdict, Verdict::Exhausted);
+    let expected = reached.tuples.iter().flat_map(|modes| (0..).zip(modes.iter().copied()));
+    assert_eq!(*locals.lock().unwrap(), expected.collect::<BTreeSet<Local>>());
+    assert_eq!(*ends.lock().unwrap(), reached.ends);
+    if 2 * results.stats.states <= reached.levels.iter().sum() {
+        tally.count(format!("half of the states are saved: {:?}", network.shape));
+    }
+}
+
+/// Without the suspects that have idle steps, the search sees one end of this network only while some machine is choosing.
+#[test]
+fn persistent_sets_reach_a_deadlock_in_which_choices_change_nothing() {
+    compare_local_states_and_ends(563, &mut Tally::default());
+}
+
 #[test]
 fn persistent_sets_reach_every_local_state_and_every_end() {
     let mut tally = Tally::default();
-    let is_sample = systems(200, 200, |seed| {
-        let (network, reached) = draw(seed, Shape::Sparse, None);
-        let _doing = Doing(&|| format!("seed {seed}: {network:?}"));
-
-        let locals = Arc::new(Mutex::new(BTreeSet::new()));
-        let noted = Arc::clone(&locals);
-        let of_each = Predicate::for_each("noted", move |address, machine: &Machine| {
-            noted.lock().unwrap().insert((number(address), machine.mode));
-            true.into()
-        });
-        let (of_ends, ends) = noting();
-        let mut settings = Settings::default().threads(1).invariant(of_each);
-        settings.stuck = Some(vec![of_ends]);
-        let results = with_persistent_sets(network, &settings);
-
-        assert_eq!(results.verdict, Verdict::Exhausted);
-        let expected = reached.tuples.iter().flat_map(|modes| (0..).zip(modes.iter().copied()));
-        assert_eq!(*locals.lock().unwrap(), expected.collect::<BTreeSet<Local>>());
-        assert_eq!(*ends.lock().unwrap(), reached.ends);
-        if 2 * results.stats.states <= reached.levels.iter().sum() {
-            tally.count("half of the states are saved");
-        }
-    });
+    let is_sample = systems(200, 200, |seed| compare_local_states_and_ends(seed, &mut tally));
     eprintln!("{:#?}", tally.0);
-    tally.require(is_sample, &["half of the states are saved"]);
+    tally.require(
+        is_sample,
+        &["half of the states are saved: Sparse", "half of the states are saved: Choosing"],
+    );
 }
 
 fn has_pair(modes: &[u8], pair: [Local; 2]) -> bool {
@@ -99,7 +115,7 @@ fn pairs(network: Network, reached: &Reached) -> BTreeMap<[Local; 2], usize> {
 fn persistent_sets_find_a_pair_of_local_states_exactly_if_it_occurs() {
     let mut tally = Tally::default();
     let is_sample = systems(60, 80, |seed| {
-        let (network, reached) = draw(seed, Shape::Sparse, None);
+        let (network, reached) = draw_sparse(seed);
         let mut pairs = Vec::from_iter(pairs(network, &reached));
         let dice = &mut Dice::new(seed);
         pairs.sort_by_cached_key(|(_, count)| (*count, dice.roll()));

@@ -51,6 +51,14 @@ pub(crate) enum Lookup {
     Changes(Change),
 }
 
+impl Enabled {
+    /// Returns whether it delivers a message of another node.
+    #[inline]
+    pub(crate) fn is_from_other(self) -> bool {
+        self.sender != self.node
+    }
+}
+
 impl Change {
     /// Turns the words of a state into those of its successor. `outboxes` is the place of the first outbox.
     #[inline(always)]

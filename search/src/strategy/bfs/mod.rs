@@ -11,6 +11,7 @@ mod check;
 mod expand;
 pub(crate) mod explored;
 mod findings;
+mod ignoring;
 pub(crate) mod persistent;
 mod recheck;
 mod resume;
@@ -25,7 +26,7 @@ use supervisor::Progress;
 
 use self::expand::{Expander, Output};
 use self::findings::{LevelFindings, keep_least};
-use self::persistent::Outlook;
+use self::persistent::PersistentSets;
 use self::storage::Storage;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
@@ -60,8 +61,8 @@ pub(crate) struct Bfs<'s> {
     pruned: u64,
     /// Whether it has resumed a checkpoint that has pruned states, and is too old to have their hash.
     pub(crate) has_trusted_prunes: bool,
-    /// The basis for [persistent sets](persistent), if it expands only those.
-    pub(crate) outlook: Option<Outlook>,
+    /// `None` unless it expands only [persistent sets](persistent).
+    pub(crate) persistent_sets: Option<PersistentSets>,
 }
 
 /// The place that a search has reached, between two rounds.
@@ -145,7 +146,7 @@ impl<'s> Bfs<'s> {
             states: 0,
             pruned: 0,
             has_trusted_prunes: false,
-            outlook: None,
+            persistent_sets: None,
         }
     }
 
@@ -158,7 +159,7 @@ impl<'s> Bfs<'s> {
     pub(crate) fn step_work(&self) -> Work {
         let space = &self.engine.space;
         let width = (space.len() / NODES_PER_STEP).max(1) as Work;
-        match self.outlook {
+        match self.persistent_sets {
             Some(_) => PERSISTENT_STEP * width,
             None if space.has_only_queues() && space.symmetry.is_none() => QUEUE_STEP * width,
             None => PLAIN_STEP,
@@ -454,7 +455,11 @@ impl<'s> Bfs<'s> {
     }
 
     fn expander(&self) -> Expander<'_> {
-        Expander { engine: &self.engine, storage: &self.storage, outlook: self.outlook.as_ref() }
+        Expander {
+            engine: &self.engine,
+            storage: &self.storage,
+            persistent_sets: self.persistent_sets.as_ref(),
+        }
     }
 
     /// Returns the path to a state.

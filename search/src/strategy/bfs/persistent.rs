@@ -4,8 +4,8 @@
 //! a set of nodes is *persistent* if it contains everybody who may still send on an empty link into it: whatever the others do first
 //! could as well be done afterwards.
 //!
-//! Handlers are black boxes, so "may still send" is an [`Outlook`] that is read from the steps seen so far. A search counts only if the
-//! outlook at its end is [covered](Outlook::covers) by the one that it has used. `docs/engine.md` argues why that is enough.
+//! Handlers are black boxes, so "may still send" is read from the steps seen so far. A search counts only if the [`PossibleSends`] at its
+//! end are [covered](PersistentSets::covers) by those that it has used. `docs/engine.md` argues why that is enough.
 
 use crate::storage::space::{ComponentId, NODES_MAX, Space};
 
@@ -46,45 +46,56 @@ impl NodeSet {
     }
 }
 
-/// The assumptions of a search about the future of each node. By default, no node ever sends.
+/// The rules by which one search chooses its persistent sets.
 #[derive(Default)]
-pub(crate) struct Outlook {
-    /// By node and component, the receivers of all later messages.
-    receivers: Vec<Vec<NodeSet>>,
-    /// By node, the receivers that are assumed for a component which was not known yet: those of all its components.
-    neighbors: Vec<NodeSet>,
-    /// By node and component, whether it violates an invariant of pairs together with some component of another node.
+pub(crate) struct PersistentSets {
+    pub(crate) sends: PossibleSends,
+    /// By node and component, whether it may be part of a violation. A set in which it moves is not used.
     pub(crate) suspects: Vec<Vec<bool>>,
+    /// Whether a set is used only if one of its steps leads to a deeper level. Otherwise the search has to
+    /// [check afterwards](super::Bfs::ignores_no_node) that it has put off no node forever.
+    pub(crate) has_proviso: bool,
 }
 
-impl Outlook {
-    /// Returns the outlook that the known steps give, without suspects.
-    pub(crate) fn of(space: &Space) -> Self {
-        let receivers = Vec::from_iter((0..space.len()).map(|node| later_receivers(space, node)));
-        let all = |sets: &Vec<NodeSet>| sets.iter().copied().fold(NodeSet::default(), NodeSet::union);
-        Self { neighbors: receivers.iter().map(all).collect(), receivers, suspects: Vec::new() }
-    }
-
-    /// Returns whether it allows all sends of a later outlook, and has all its suspects.
-    pub(crate) fn covers(&self, later: &Self) -> bool {
-        let has_receivers = later.receivers.iter().enumerate().all(|(node, sets)| {
-            (0..).zip(sets).all(|(id, set)| set.without(self.receivers(node, id)).first().is_none())
+impl PersistentSets {
+    /// Returns whether it allows all these sends, and has all these suspects.
+    pub(crate) fn covers(&self, sends: &PossibleSends, suspects: &[Vec<bool>]) -> bool {
+        let has_receivers = sends.receivers.iter().enumerate().all(|(node, sets)| {
+            (0..).zip(sets).all(|(id, set)| set.without(self.sends.receivers(node, id)).first().is_none())
         });
-        let has_suspects = later.suspects.iter().enumerate().all(|(node, suspects)| {
+        let has_suspects = suspects.iter().enumerate().all(|(node, suspects)| {
             (0..).zip(suspects).all(|(id, is_suspect)| !is_suspect || self.is_suspect(node, id))
         });
         has_receivers && has_suspects
     }
 
     #[inline]
-    fn receivers(&self, node: usize, component: ComponentId) -> NodeSet {
-        let Some(known) = self.receivers.get(node) else { return NodeSet::default() };
-        known.get(component as usize).copied().unwrap_or(self.neighbors[node])
+    fn is_suspect(&self, node: usize, component: ComponentId) -> bool {
+        self.suspects.get(node).and_then(|suspects| suspects.get(component as usize)) == Some(&true)
+    }
+}
+
+/// The nodes to which each node may still send. By default, no node ever sends.
+#[derive(Default)]
+pub(crate) struct PossibleSends {
+    /// By node and component, the receivers of all later messages.
+    receivers: Vec<Vec<NodeSet>>,
+    /// By node, the receivers that are assumed for a component which was not known yet: those of all its components.
+    neighbors: Vec<NodeSet>,
+}
+
+impl PossibleSends {
+    /// Returns those that the known steps show.
+    pub(crate) fn of(space: &Space) -> Self {
+        let receivers = Vec::from_iter((0..space.len()).map(|node| later_receivers(space, node)));
+        let all = |sets: &Vec<NodeSet>| sets.iter().copied().fold(NodeSet::default(), NodeSet::union);
+        Self { neighbors: receivers.iter().map(all).collect(), receivers }
     }
 
     #[inline]
-    fn is_suspect(&self, node: usize, component: ComponentId) -> bool {
-        self.suspects.get(node).and_then(|suspects| suspects.get(component as usize)) == Some(&true)
+    fn receivers(&self, node: usize, component: ComponentId) -> NodeSet {
+        let Some(known) = self.receivers.get(node) else { return NodeSet::default() };
+        known.get(component as usize).copied().unwrap_or(self.neighbors[node])
     }
 }
 
@@ -131,19 +142,19 @@ impl Chooser {
     pub(super) fn choose(
         &mut self,
         space: &Space,
-        outlook: &Outlook,
+        sets: &PersistentSets,
         ids: &[ComponentId],
         movers: impl Iterator<Item = usize>,
     ) -> Option<NodeSet> {
         self.steps.clear();
         self.steps.resize(space.len(), 0);
         movers.for_each(|node| self.steps[node] += 1);
-        self.find_feeders(space, outlook, ids);
+        self.find_feeders(space, &sets.sends, ids);
 
         let mut best = None;
         let mut fewest: usize = self.steps.iter().sum();
         for seed in (0..space.len()).filter(|seed| self.steps[*seed] > 0) {
-            if let Some((set, steps)) = self.close(seed, fewest, |node| outlook.is_suspect(node, ids[node])) {
+            if let Some((set, steps)) = self.close(seed, fewest, |node| sets.is_suspect(node, ids[node])) {
                 best = Some(set);
                 fewest = steps;
             }
@@ -151,12 +162,12 @@ impl Chooser {
         best
     }
 
-    fn find_feeders(&mut self, space: &Space, outlook: &Outlook, ids: &[ComponentId]) {
+    fn find_feeders(&mut self, space: &Space, sends: &PossibleSends, ids: &[ComponentId]) {
         self.feeders.clear();
         self.feeders.resize(space.len(), NodeSet::default());
         for sender in 0..space.len() {
             // A message behind another one enables nothing until its receiver has moved.
-            let mut receivers = outlook.receivers(sender, ids[sender]);
+            let mut receivers = sends.receivers(sender, ids[sender]);
             space.awaiting(ids, sender).for_each(|receiver| receivers.remove(receiver));
 
             while let Some(receiver) = receivers.first() {
@@ -164,11 +175,18 @@ impl Chooser {
                 self.feeders[receiver].insert(sender);
             }
         }
+
+        // A node with an open choice receives nothing until it has moved.
+        if space.has_choices() {
+            for node in (0..space.len()).filter(|node| space.local(*node, ids[*node]).is_choosing()) {
+                self.feeders[node] = NodeSet::default();
+            }
+        }
     }
 
     /// Returns the least persistent set with a node, and its number of steps, unless that reaches `limit`.
     ///
-    /// No suspect may move in it: the other nodes must be able to reach the rest of a violating pair while the suspect stays.
+    /// No suspect may move in it: the other nodes must be able to reach the rest of a violation while the suspect stays.
     fn close(
         &self,
         seed: usize,

@@ -348,7 +348,7 @@ impl Exhaustive<'_> {
         let remarks = Remarks {
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
-            would_use_persistent_sets: is_cut && partial_order::applies(starts, self.settings),
+            would_use_persistent_sets: is_cut && partial_order::obstacle(starts, self.settings).is_none(),
             covers_lazy,
             ..searched.remarks
         };

@@ -2,11 +2,11 @@
 //!
 //! It runs in *passes*. The first assumes that no node sends, and each later one assumes what the steps so far have shown. The handlers'
 //! results stay in the tables, so a pass only repeats lookups. Any finding is real, and the first pass that ends without a contradiction
-//! is a proof.
+//! is a proof, unless it has [ignored a node](Bfs::ignores_no_node). In that case the later passes use the cycle proviso.
 
 use std::time::Instant;
 
-use framework::testing::{Action, Parts, Predicate};
+use framework::testing::Parts;
 
 use super::Searched;
 use super::coroutine::{Coroutine, Yield};
@@ -17,9 +17,9 @@ use crate::results::Verdict;
 use crate::settings::Settings;
 use crate::storage::failure::IN_MEMORY;
 use crate::storage::space::pile::Pile;
-use crate::strategy::bfs::persistent::Outlook;
+use crate::strategy::bfs::persistent::{PersistentSets, PossibleSends};
 use crate::strategy::bfs::{Bfs, Position};
-use crate::strategy::engine::{self, Ending, Engine, Found, actions, overtime};
+use crate::strategy::engine::{self, Ending, Engine, Found, overtime};
 use crate::strategy::reduce::FIRST_LOOK;
 use crate::strategy::work::{PAIR, Prospect, Rival, Work};
 
@@ -32,31 +32,42 @@ const TURN: Work = 30_000;
 /// The memory limit is this many times the memory of this search.
 const MEMORY_SHARE: u64 = 3;
 
-/// Returns whether the reduction preserves all that a search checks.
-pub(super) fn applies(starts: &[State], settings: &Config) -> bool {
+/// Returns the property or the option because of which the reduction would not preserve all that a search checks.
+pub(super) fn obstacle(starts: &[State], settings: &Config) -> Option<String> {
     let start = &starts[0];
-    let is_independent = !start.links().may_lose()
-        && start.coupling_of_nodes().is_none()
-        && settings.faults.is_off()
-        && settings.capacity.is_none();
+    let mut invariants = settings.invariants.iter();
+    if let Some(whole) =
+        invariants.find(|it| it.conjuncts().iter().any(|it| matches!(it.parts(), Parts::Whole)))
+    {
+        return Some(format!(
+            "the invariant `{}` is not written with `for_each` or `for_each_pair`",
+            whole.name()
+        ));
+    }
 
-    let mut conjuncts = settings.invariants.iter().flat_map(Predicate::conjuncts);
-    let is_local = conjuncts.all(|it| !matches!(it.parts(), Parts::Whole))
-        && settings.step_invariants.is_empty()
-        && settings.monitors.is_empty()
-        && settings.goals.is_empty();
+    let ordered = [
+        ("step invariant", settings.step_invariants.first().map(|it| it.name())),
+        ("monitor", settings.monitors.first().map(|it| it.name())),
+        ("goal", settings.goals.first().map(|it| it.name())),
+        ("assumption", settings.assumptions.first().map(|it| it.name())),
+        ("prune", settings.prunes.first().map(|it| it.name())),
+    ];
+    if let Some((kind, name)) = ordered.into_iter().find_map(|(kind, name)| Some((kind, name?))) {
+        return Some(format!("the {kind} `{name}` may depend on the order of steps"));
+    }
 
-    let is_unbounded = settings.prunes.is_empty() && settings.max_depth.is_none();
-
-    // The reduction keeps the states without a step, and these have deadlocks with steps.
-    let has_idle_steps = start.locals.iter().any(|local| local.node.may_choose())
-        || actions::all(start).any(Action::is_optional);
-    let keeps_deadlocks = settings.stuck.is_none() || !has_idle_steps;
-
-    // The invariants are tried on impossible pairs, where nothing would keep them from ending the process again.
-    let is_safe = !settings.supervision.thorough && settings.supervision.fatal.is_empty();
-
-    is_independent && is_local && is_unbounded && keeps_deadlocks && is_safe && settings.commutation
+    let supervision = settings.supervision;
+    let options = [
+        (start.links().may_lose(), "the links may lose messages"),
+        (!settings.faults.is_off(), "nodes may crash"),
+        (settings.capacity.is_some(), "the links have a capacity"),
+        (settings.max_depth.is_some(), "a depth limit counts every event"),
+        (!settings.commutation, "commutation is switched off"),
+        // The invariants are tried on impossible pairs, where nothing would keep them from ending the process again.
+        (supervision.thorough || !supervision.fatal.is_empty(), "some code ends the process"),
+    ];
+    let option = options.into_iter().find_map(|(applies, reason)| applies.then_some(reason));
+    option.or(start.coupling_of_nodes()).map(str::to_owned)
 }
 
 /// The progress of the search after a turn.
@@ -90,7 +101,7 @@ impl<'s> PartialOrder<'s> {
             starts,
             settings,
             begun: Instant::now(),
-            may_start: is_wanted && applies(starts, settings),
+            may_start: is_wanted && obstacle(starts, settings).is_none(),
             search: None,
             report: Report::default(),
             plain_levels: Vec::new(),
@@ -100,7 +111,7 @@ impl<'s> PartialOrder<'s> {
 
     /// Notes the progress of the plain search, and starts once that is not small.
     pub(super) fn observe(&mut self, plain: &Bfs<'_>) {
-        if plain.states >= FIRST_LOOK && plain.engine.space.symmetry.is_none() {
+        if plain.states >= FIRST_LOOK {
             self.start();
         }
         if self.search.is_some() {
@@ -184,7 +195,7 @@ impl Rival for PartialOrder<'_> {
 enum PassEnd {
     Found(Found),
     Exhausted,
-    /// A node has sent a message that the outlook rules out.
+    /// A node has sent a message that the pass has assumed it would not.
     Contradicted,
     /// It has reached a limit, or its queues are endless.
     Abandoned,
@@ -210,13 +221,13 @@ impl Passes<'_> {
         engine.begun = begun;
         engine.is_reduced = true;
         let mut suspects = Suspects::new(&engine);
-        let mut outlook = Outlook::default();
+        let mut sets = PersistentSets::default();
         let mut first_look = FIRST_LOOK;
 
         loop {
             self.count += 1;
             let mut bfs = Bfs::new(engine);
-            bfs.outlook = Some(outlook);
+            bfs.persistent_sets = Some(sets);
             let is_exhausted = match self.pass(&mut bfs, first_look) {
                 PassEnd::Found(found) => return self.conclude(bfs, Ending::Found(found)),
                 PassEnd::Abandoned => return None,
@@ -225,10 +236,17 @@ impl Passes<'_> {
             };
 
             self.try_pairs(&mut suspects, &bfs.engine)?;
-            outlook = Outlook::of(&bfs.engine.space);
-            outlook.suspects.clone_from(&suspects.found);
-            if is_exhausted && bfs.outlook.as_ref().is_some_and(|used| used.covers(&outlook)) {
-                return self.conclude(bfs, Ending::Verdict(Verdict::Exhausted, None));
+            let used = bfs.persistent_sets.as_ref().expect("it was set for this pass");
+            sets = PersistentSets {
+                sends: PossibleSends::of(&bfs.engine.space),
+                suspects: suspects.all(&bfs.engine.space),
+                has_proviso: used.has_proviso,
+            };
+            if is_exhausted && used.covers(&sets.sends, &sets.suspects) {
+                if bfs.ignores_no_node() {
+                    return self.conclude(bfs, Ending::Verdict(Verdict::Exhausted, None));
+                }
+                sets.has_proviso = true;
             }
 
             // A pass is cut short only if it is twice as large as the last, so that the cut ones cost little.
@@ -237,7 +255,7 @@ impl Passes<'_> {
         }
     }
 
-    /// Runs one pass, and checks its outlook whenever it has doubled from `next_look` states on.
+    /// Runs one pass, and checks its possible sends whenever it has doubled from `next_look` states on.
     fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64) -> PassEnd {
         let starts = self.starts;
         let mut is_contradicted = false;
@@ -245,7 +263,10 @@ impl Passes<'_> {
             if bfs.states >= next_look {
                 next_look = bfs.states * 2;
                 let space = &bfs.engine.space;
-                is_contradicted = bfs.outlook.as_ref().is_some_and(|used| !used.covers(&Outlook::of(space)));
+                is_contradicted = bfs
+                    .persistent_sets
+                    .as_ref()
+                    .is_some_and(|used| !used.covers(&PossibleSends::of(space), &[]));
                 if is_contradicted || Pile::of_outboxes(space).is_endless(space) {
                     return false;
                 }

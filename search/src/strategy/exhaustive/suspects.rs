@@ -1,21 +1,22 @@
-//! Finds the components that can be half of a violating pair, by trying the invariants of pairs on all known ones.
+//! Finds the components that can be part of a violation, and so must stay while the other nodes reach the rest of it.
 //!
-//! Most of these pairs never occur in one state. A failure or a panic here is therefore no finding, and only limits the reduction.
+//! One kind is half of a violating pair, which shows by trying the invariants of pairs on all known components. Most of these pairs never
+//! occur in one state, so a failure or a panic here is no finding. The other kind has a step that a deadlock may have too.
 
 use std::ops::ControlFlow;
 
 use framework::Address;
 use framework::testing::{Envelope, Local, Locals, Parts, Predicate, View, guard};
 
-use crate::storage::space::{ComponentId, Space};
+use crate::storage::space::{ComponentId, Space, Successor};
 use crate::strategy::engine::Engine;
 
 /// The suspects among the components of a search.
 pub(super) struct Suspects {
     /// The conjuncts of the invariants that are about pairs.
     invariants: Vec<Predicate>,
-    /// By node, whether each of its first components is one.
-    pub(super) found: Vec<Vec<bool>>,
+    /// By node, whether each of its first components is half of a violating pair.
+    found: Vec<Vec<bool>>,
     /// By node, whether one of the invariants may apply to it.
     is_watched: Vec<bool>,
 }
@@ -56,6 +57,18 @@ impl Suspects {
             |a: usize| !suspects.invariants.is_empty() && (0..space.len()).any(|b| a != b && applies(a, b));
         suspects.is_watched = (0..space.len()).map(is_watched).collect();
         suspects
+    }
+
+    /// Returns for each node and component whether it is one, as far as the pairs were tried.
+    pub(super) fn all(&self, space: &Space) -> Vec<Vec<bool>> {
+        let of_node = |(node, in_pairs): (usize, &Vec<bool>)| {
+            let is_suspect = |id: usize| {
+                in_pairs.get(id) == Some(&true)
+                    || space.seeks_deadlocks && has_idle_step(space, node, id as ComponentId)
+            };
+            (0..space.nodes[node].components.len()).map(is_suspect).collect()
+        };
+        self.found.iter().enumerate().map(of_node).collect()
     }
 
     /// Returns the number of pairs that were not tried yet.
@@ -107,6 +120,38 @@ impl Suspects {
         };
         guard::catch(judge_all).unwrap_or(Some(false))
     }
+}
+
+/// Returns whether a component has a step that does not rule out a deadlock: an optional action, or a handler whose choices may all
+/// change nothing.
+fn has_idle_step(space: &Space, node: usize, id: ComponentId) -> bool {
+    let mut is_found = false;
+    space.nodes[node].components.for_each_in_row(&space.layouts[node], id, |event, successor| {
+        let is_from_other = event.group() != node && event.group() < space.len();
+        let chooses = space.local(node, successor.id).is_choosing();
+        is_found |= space.is_optional((node, event))
+            || chooses && !is_from_other && !can_change(space, (node, id), successor);
+    });
+    is_found && !space.local(node, id).is_choosing()
+}
+
+/// Returns whether the known choices after a step can send to another node, or end at another component than the `origin`.
+fn can_change(space: &Space, (node, origin): (usize, ComponentId), step: Successor) -> bool {
+    // A component records its open choices, so these steps form a tree.
+    let mut pending = vec![step];
+    while let Some(step) = pending.pop() {
+        let sends = space.sends(node, step.sent).iter().any(|(to, _)| usize::from(*to) != node);
+        let chooses = space.local(node, step.id).is_choosing();
+        if sends || !chooses && step.id != origin {
+            return true;
+        }
+        if chooses {
+            space.nodes[node]
+                .components
+                .for_each_in_row(&space.layouts[node], step.id, |_, next| pending.push(next));
+        }
+    }
+    false
 }
 
 /// Returns components of two nodes, in the order in which the nodes were added.

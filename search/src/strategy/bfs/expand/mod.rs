@@ -18,7 +18,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::persistent::Outlook;
+use super::persistent::PersistentSets;
 use super::storage::Storage;
 use crate::storage::disk::DiskError;
 use crate::storage::space::{ComponentId, EventId, Miss, Successor};
@@ -29,8 +29,7 @@ use crate::strategy::engine::Engine;
 pub(super) struct Expander<'a> {
     pub(super) engine: &'a Engine<'a>,
     pub(super) storage: &'a Storage<'a>,
-    /// The basis for [persistent sets](super::persistent), if the search uses them.
-    pub(super) outlook: Option<&'a Outlook>,
+    pub(super) persistent_sets: Option<&'a PersistentSets>,
 }
 
 /// Some neighboring states of the frontier.
@@ -210,7 +209,7 @@ impl Expander<'_> {
         waiting.append(&mut output.observing);
 
         // A persistent set is chosen among all steps of a state, so none of them was taken.
-        if self.outlook.is_some() {
+        if self.persistent_sets.is_some() {
             let mut states = Vec::from_iter(waiting.iter().map(|waiting| waiting.state));
             states.sort_unstable();
             states.dedup();

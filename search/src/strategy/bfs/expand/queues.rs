@@ -4,8 +4,9 @@ use framework::testing::Action;
 
 use super::{Expander, Head, Output, Waiting};
 use crate::storage::space::{Change, ComponentId, Enabled, Lookup, Miss};
-use crate::storage::visited::{StateIndex, shard_of_hash};
-use crate::strategy::bfs::persistent::{Chooser, Outlook};
+use crate::storage::visited::{StateIndex, record_of, shard_of, shard_of_hash, state_index};
+use crate::strategy::bfs::ignoring::{Edge, ReducedGraph};
+use crate::strategy::bfs::persistent::{Chooser, PersistentSets};
 
 /// The state that is being expanded.
 #[derive(Clone, Copy)]
@@ -30,7 +31,7 @@ impl Expander<'_> {
         let is_plain =
             space.symmetry.is_none() && space.capacity.is_none() && settings.step_invariants.is_empty();
 
-        // With these, even a state that has steps may be a deadlock.
+        // With these, even a state that has steps may be a deadlock, unless one takes a message off a link.
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         let has_idle_steps = space.has_choices() || actions.any(Action::is_optional);
 
@@ -43,15 +44,16 @@ impl Expander<'_> {
             space.list_enabled(ids, &mut enabled);
             let is_complete = self.look_up_all(source, &enabled, &mut moves, output);
 
-            if settings.stuck.is_some() && (moves.is_empty() || has_idle_steps) {
+            let may_be_idle = |it: &Move| has_idle_steps && !it.event.is_from_other();
+            if settings.stuck.is_some() && moves.iter().all(may_be_idle) {
                 output.still.push(state);
             }
 
-            if let Some(outlook) = self.outlook {
+            if let Some(sets) = self.persistent_sets {
                 if !is_complete {
                     continue;
                 }
-                self.keep_persistent(source, outlook, &mut chooser, &mut moves, &mut output.after);
+                self.keep_persistent(source, sets, &mut chooser, &mut moves, &mut output.after);
             }
 
             for Move { event, change } in &moves {
@@ -97,32 +99,68 @@ impl Expander<'_> {
         is_complete
     }
 
-    /// Keeps only the moves of a persistent set, if there is one of which some move leads to a deeper level.
+    /// Keeps only the moves of a persistent set, if there is one. Returns whether that leaves some out.
     fn keep_persistent(
         &self,
         source: Source<'_>,
-        outlook: &Outlook,
+        sets: &PersistentSets,
         chooser: &mut Chooser,
         moves: &mut Vec<Move>,
         after: &mut Vec<ComponentId>,
-    ) {
+    ) -> bool {
         let movers = moves.iter().map(|it| usize::from(it.event.node));
-        let Some(set) = chooser.choose(&self.engine.space, outlook, source.ids, movers) else { return };
+        let Some(set) = chooser.choose(&self.engine.space, sets, source.ids, movers) else { return false };
         let is_inside = |it: &Move| set.contains(it.event.node.into());
 
-        // The cycle proviso: otherwise the nodes outside the set could be put off forever.
-        if moves.iter().any(|it| is_inside(it) && self.leads_deeper(source, it.change, after)) {
-            moves.retain(is_inside);
+        let is_deeper = |state| record_of(state) >= self.storage.shards[shard_of(state)].first_of_level();
+        let mut leads_deeper = |it: &Move| self.find(source, it.change, after).is_none_or(is_deeper);
+        if sets.has_proviso && !moves.iter().any(|it| is_inside(it) && leads_deeper(it)) {
+            return false;
         }
+
+        moves.retain(is_inside);
+        true
     }
 
-    /// Returns whether a step leads to a state that is new, or belongs to the next level.
-    fn leads_deeper(&self, source: Source<'_>, change: Change, after: &mut Vec<ComponentId>) -> bool {
+    /// Returns the state to which a step leads, if it was visited.
+    fn find(&self, source: Source<'_>, change: Change, after: &mut Vec<ComponentId>) -> Option<StateIndex> {
         source.ids.clone_into(after);
         change.apply(after, self.engine.space.len());
 
         let hash = source.hash.wrapping_add(change.hash);
-        let shard = &self.storage.shards[shard_of_hash(hash)];
-        shard.find(hash, after).is_none_or(|record| record >= shard.first_of_level())
+        let shard = shard_of_hash(hash);
+        Some(state_index(shard, self.storage.shards[shard].find(hash, after)?))
+    }
+
+    /// Returns the part of the reduced graph that begins in a shard, after an exhausted search without the proviso.
+    pub(in crate::strategy::bfs) fn reduced_graph(
+        &self,
+        shard: usize,
+        sets: &PersistentSets,
+    ) -> ReducedGraph {
+        let space = &self.engine.space;
+        let mut graph = ReducedGraph::default();
+        let mut enabled = Vec::new();
+        let mut moves = Vec::new();
+        let mut chooser = Chooser::default();
+        let mut output = Output::new();
+
+        for record in 0..self.storage.shards[shard].len() {
+            let state = state_index(shard, record);
+            let ids = self.storage.components(state);
+            let source = Source { state, ids, hash: space.hash_of(ids) };
+            space.list_enabled(ids, &mut enabled);
+            assert!(self.look_up_all(source, &enabled, &mut moves, &mut output), "the state was expanded");
+
+            if !self.keep_persistent(source, sets, &mut chooser, &mut moves, &mut output.after) {
+                graph.fully_expanded.push(state);
+                continue;
+            }
+            for it in &moves {
+                let to = self.find(source, it.change, &mut output.after).expect("the search took this step");
+                graph.edges.push(Edge { to, from: state });
+            }
+        }
+        graph
     }
 }
