@@ -131,7 +131,7 @@ impl Query {
             format!("to {purpose}, use `{call}`")
         };
 
-        // A limit of the user's own switches the fallback off, and with it the walks that find deep bugs.
+        // A limit of the user's own keeps `auto` from continuing, and with it the walks that find deep bugs.
         let allows_auto =
             self.strategy == Strategy::Bfs && self.accepts(|query| query.strategy = Strategy::Auto);
         let auto = (allows_auto && budget != Budget::Depth).then_some(Suggested::Auto);
@@ -149,7 +149,7 @@ impl Query {
         // Where a plain search could be reduced, `auto` may cope with the retries.
         let remarks = &report.details.remarks;
         if let Some(pile) = &remarks.pile
-            && (auto.is_none() || !remarks.would_weaken || self.may_fall_back())
+            && (auto.is_none() || !remarks.would_weaken || self.may_continue_with_auto())
             && self.disk.is_none()
         {
             steps
@@ -186,8 +186,10 @@ impl Query {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));
             steps.push(suggest(pass, &[auto, Some(fitting), Some(Suggested::AcceptBound)]));
         } else if !self.accept_bound {
-            steps
-                .push(suggest(pass, &[auto.filter(|_| !self.may_fall_back()), Some(Suggested::AcceptBound)]));
+            steps.push(suggest(
+                pass,
+                &[auto.filter(|_| !self.may_continue_with_auto()), Some(Suggested::AcceptBound)],
+            ));
         }
         steps
     }

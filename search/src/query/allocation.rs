@@ -47,7 +47,8 @@ impl Turn {
     /// Gives a query the strategy and the budget of this turn, and advances its seed. Symmetry stays only where it applies.
     pub fn apply(&self, query: &mut Query) {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
-        (query.settings.max_states, query.is_turn) = (Some(self.states), true);
+        query.settings.max_states = Some(self.states);
+        query.turn.get_or_insert_default();
         query.settings.symmetry &=
             self.strategy == Strategy::Bfs && query.settings.step_invariants.is_empty();
     }

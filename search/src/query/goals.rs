@@ -5,7 +5,6 @@ use std::sync::Arc;
 use framework::testing::{Event, Local, Predicate, guard};
 
 use super::Query;
-use super::auto::rivals::Shares;
 use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::Omission;
@@ -19,14 +18,15 @@ use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::strategy::exhaustive::Reduction;
+use crate::strategy::work::Pause;
 
 impl Query {
     /// Returns the goals for which the search for violations looks among its states.
     pub(super) fn sought(&self) -> &[Predicate] {
-        match self.is_turn {
+        match &self.turn {
             _ if !self.settings.goals.is_empty() => &[],
-            true => &self.sought,
-            false => &self.reachable,
+            Some(turn) => &turn.sought,
+            None => &self.reachable,
         }
     }
 
@@ -102,7 +102,7 @@ pub(super) fn reservation(settings: &Settings, starts: &[State], results: &Resul
 impl Run<'_> {
     /// Searches for the goals that are not reached yet, within the limits of the search for violations. That one must have gone far
     /// enough.
-    pub(super) fn reach_goals(&mut self) -> Result<(), QueryError> {
+    pub(super) fn reach_goals(&mut self, pause: Pause<'_>) -> Result<(), QueryError> {
         let query = self.query;
         let mut own = self.report.ledger.own();
         let is_searched = |entry: &Entry| !matches!(entry.status, Status::Open | Status::LeftOut);
@@ -132,7 +132,7 @@ impl Run<'_> {
                 let known = self.report.ledger.own().find(|(it, ..)| *it == key).map(|(.., entry)| entry);
                 let known = known.filter(|entry| entry.status == Status::Reached);
                 if !self.is_over() && known.is_none_or(|entry| !entry.omissions.is_empty()) {
-                    self.reach(key, goal, (is_lazy, has_lazy), known.is_none())?;
+                    self.reach(key, goal, (is_lazy, has_lazy), known.is_none(), pause)?;
                 }
             }
         }
@@ -145,6 +145,7 @@ impl Run<'_> {
         goal: &Predicate,
         (is_lazy, has_lazy): (bool, bool),
         is_new: bool,
+        pause: Pause<'_>,
     ) -> Result<(), QueryError> {
         let name = goal.name().to_owned();
         if let Some(&Some(witness)) = self.report.details.witnesses.get(key.number) {
@@ -153,7 +154,7 @@ impl Run<'_> {
         }
 
         let folder = format!("{}goal-{}", if is_lazy { "lazy-" } else { "" }, key.number + 1);
-        let mut found = self.search_goal(goal, self.settings.clone(), is_lazy, &folder)?;
+        let mut found = self.search_goal(goal, self.settings.clone(), is_lazy, &folder, pause)?;
         if !found.is_reached() {
             self.report.cut_goals.extend(found.is_cut().then_some(key.number));
             if self.query.is_enough(&found.results.verdict) {
@@ -189,7 +190,8 @@ impl Run<'_> {
             ];
             for (settings, suffix) in tries.into_iter().flatten() {
                 let goal = stricter.as_ref().unwrap_or(goal);
-                let again = self.search_goal(goal, settings, is_lazy, &format!("{folder}-{suffix}"))?;
+                let again =
+                    self.search_goal(goal, settings, is_lazy, &format!("{folder}-{suffix}"), pause)?;
                 if again.is_reached() && again.stricter.is_none() {
                     found = Found { usage: found.usage, ..again };
                     break;
@@ -241,6 +243,7 @@ impl Run<'_> {
         settings: Settings,
         is_lazy: bool,
         folder: &str,
+        pause: Pause<'_>,
     ) -> Result<Found, QueryError> {
         self.announce(&format!("the goal `{}`", goal.name()), is_lazy);
         let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
@@ -249,10 +252,7 @@ impl Run<'_> {
         let mut warnings = Warnings::default();
         let results =
             self.search((&settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
-                let mut shares = Shares::default();
-                let (results, details) = self.query.search(starts, &config, Some(folder), &mut |paused| {
-                    shares.serve(paused, &mut |_| true)
-                })?;
+                let (results, details) = self.query.search(starts, &config, Some(folder), pause)?;
                 is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
                 is_cut_by_capacity = details.remarks.crowding.has_cut;
                 if matches!(results.verdict, Verdict::GoalFound { .. }) {

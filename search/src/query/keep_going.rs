@@ -66,12 +66,16 @@ impl Query {
     pub(super) fn ignore(&mut self, verdict: &Verdict) -> bool {
         let mut ignored = self.ignored().clone();
         let is_new = ignore(&mut self.settings, &mut ignored, verdict);
-        self.ignored = Some(ignored);
+        self.turn.get_or_insert_default().ignored = Some(ignored);
         is_new
     }
 
     pub(super) fn ignored(&self) -> &Ignored {
-        self.ignored.as_ref().unwrap_or(&self.settings.faults.ignored)
+        self.ignored_in_turn().unwrap_or(&self.settings.faults.ignored)
+    }
+
+    pub(super) fn ignored_in_turn(&self) -> Option<&Ignored> {
+        self.turn.as_ref()?.ignored.as_ref()
     }
 }
 

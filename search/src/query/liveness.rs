@@ -27,7 +27,7 @@ impl Query {
             report.results.verdict.is_without_finding()
                 && report.earlier.iter().all(|failure| matches!(failure.verdict, Verdict::Violated { .. }))
         };
-        let is_short_walk = self.is_turn && self.strategy.samples();
+        let is_short_walk = self.turn.is_some() && self.strategy.samples();
         if is_short_walk || !can_continue(report) {
             return Ok(());
         }
@@ -48,7 +48,6 @@ impl Query {
         if self.disk.is_some() {
             settings.max_memory = settings.max_memory.map(|bytes| bytes.max(TABLES_MIN));
         }
-        settings.max_states = settings.max_states.map(|states| states.max(self.plain_states.unwrap_or(0)));
 
         let mut run = Run { query: self, start, settings, report };
         run.check_liveness(false, query.is_unlimited())?;
@@ -193,7 +192,7 @@ impl Run<'_> {
             return;
         }
         // The details of a reduction or of walks say nothing about this search.
-        if !self.query.is_plain() && !self.query.is_turn && results.verdict.is_failure() {
+        if !self.query.is_plain() && self.query.turn.is_none() && results.verdict.is_failure() {
             self.report.details = Details::default();
         }
         self.show_if_worse(results);

@@ -8,7 +8,6 @@ pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
 mod covered;
-mod fallback;
 mod goals;
 pub(crate) mod keep_going;
 mod ledger;
@@ -33,9 +32,9 @@ use std::sync::{Arc, Mutex};
 
 use framework::testing::{Guidance, Predicate, Requirements, Scenario, Tracker};
 
+use self::auto::TurnOptions;
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
-use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
@@ -136,28 +135,16 @@ pub struct Query {
     pub reduce: bool,
     /// Whether the search [continues after a failure](crate::keep_going).
     pub keep_going: bool,
-    /// The failures that earlier turns of [`Strategy::Auto`] have reported.
-    ignored: Option<Ignored>,
-    /// Whether it is such a turn. Others may have the crashes that its options are about.
-    is_turn: bool,
-    /// The first campaign of a guided search that continues an earlier one.
-    first_campaign: u64,
-    /// Whether the reduction begins only once it pays.
-    reduces_late: bool,
-    /// Whether a breadth-first search is the long one of `auto`, which has rivals.
-    weakens: bool,
-    /// The goals of the whole query, for which that search looks among its states.
-    sought: Vec<Predicate>,
+    /// `None` unless [`Strategy::Auto`] runs this query as one of its searches.
+    turn: Option<TurnOptions>,
     /// Whether [`Strategy::Auto`] keeps to the system's own links. Otherwise it also tries the proof on links that lose, duplicate or
     /// reorder messages, where code that relies on its links may end the process.
     pub no_weaker_links: bool,
     /// Called on the caller's thread whenever a search on weaker links is about to begin.
     #[doc(hidden)]
     pub on_weaker_links: Option<fn()>,
-    /// A higher limit on states for a breadth-first search while it is not reduced.
-    plain_states: Option<u64>,
-    /// Whether a plain breadth-first search that stops at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
-    /// about as long. Set it if the user has not chosen the strategy.
+    /// Whether [`Strategy::Auto`] continues after a plain breadth-first search without a limit of the user's, if that is undecided. Set it
+    /// if the user has not chosen the strategy.
     pub falls_back: bool,
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.

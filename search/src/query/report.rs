@@ -61,7 +61,7 @@ pub struct Report {
     /// The numbers of the goals for which a search has ended at a limit, so that there may be a better way to them.
     pub(super) cut_goals: SortedSet<usize>,
     /// By the number of a property, its name and the worst answer to whether its goal stays reachable.
-    finishes: SortedMap<usize, Finish>,
+    pub(super) finishes: SortedMap<usize, Finish>,
 }
 
 /// The parts of a [`Report`] that depend on the strategy.
@@ -80,7 +80,7 @@ pub struct Details {
     pub recovered: Option<State>,
     /// For each finding of [`Query::run_drawn`], the turn that made it; `None`, or no entry, in the query's own system.
     pub found_in: Vec<Option<Turn>>,
-    /// Whether the report is that of `auto`, to which the query [fell back](Query::falls_back).
+    /// Whether the report is that of `auto`, which [has continued](Query::falls_back) a plain search.
     pub has_fallen_back: bool,
     /// The number of systems that `auto` has searched; 0 for another strategy.
     #[doc(hidden)]
@@ -185,6 +185,9 @@ impl Report {
                 false => "messages pile up, so the search may never end",
             };
             self.warnings.push(format!("{growth}: {} were in flight", pile.text));
+        }
+        if self.conclusion == Conclusion::Undecided {
+            self.warnings.extend_from_slice(&self.details.remarks.unreduced);
         }
         for Obligation { status, .. } in &self.obligations {
             if let Status::Undecided { reason } = status {

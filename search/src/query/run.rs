@@ -53,7 +53,7 @@ impl Query {
         report.ledger.open_goals(self);
         Run { query: self, start, settings, report: &mut report }.answer(pause)?;
         self.check_liveness(start, &mut report)?;
-        self.fall_back(start, report.concluded(self))
+        self.continue_with_auto(start, report.concluded(self))
     }
 
     /// Runs the strategy once. Its files, if any, are in this subfolder of the query's.
@@ -64,22 +64,25 @@ impl Query {
         subfolder: Option<&str>,
         pause: Pause<'_>,
     ) -> Result<(Results, Details), QueryError> {
+        let turn = self.turn.clone().unwrap_or_default();
         let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
-                let Self { reduce, reduces_late, .. } = *self;
                 let weaker = Weaker {
-                    weakenings: if self.weakens && !self.no_weaker_links { &Weakening::ALL } else { &[] },
+                    weakenings: if turn.has_alternatives && !self.no_weaker_links {
+                        &Weakening::ALL
+                    } else {
+                        &[]
+                    },
                     announce: self.on_weaker_links,
                     is_strict: self.strict,
                 };
                 let search = Exhaustive {
                     settings: config,
-                    reduce,
-                    reduces_late,
-                    is_auto: self.weakens,
-                    stops_early: self.may_fall_back() && !self.accept_bound && !self.no_weaker_links,
+                    reduce: self.reduce,
+                    reduces_late: turn.reduces_late,
+                    has_alternatives: turn.has_alternatives,
+                    stops_early: self.may_continue_with_auto() && !self.accept_bound && !self.no_weaker_links,
                     weaker,
-                    plain_states: self.plain_states,
                     max_handler_calls: self.calls(),
                 };
                 let Searched { results, reduction, shares, out_of_work, remarks } =
@@ -103,7 +106,7 @@ impl Query {
             }
             Strategy::Guided | Strategy::Auto => {
                 let Guided { results, reach, recovered, actions, work } =
-                    guided::search(only(starts), config, &self.guidance, (self.seed, self.first_campaign));
+                    guided::search(only(starts), config, &self.guidance, (self.seed, turn.first_campaign));
                 (results, Some(reach), recovered, Remarks { actions, work, ..Remarks::default() })
             }
         };
@@ -151,8 +154,7 @@ impl Run<'_> {
             self.check_safety(true, pause)?;
         }
         if is_enough {
-            self.reach_goals()?;
-            self.fall_back_for_goals()?;
+            self.reach_goals(&mut |_| true)?;
         }
         Ok(())
     }
@@ -173,8 +175,9 @@ impl Run<'_> {
         let Some(running) = &self.query.running else { return };
 
         // The searches of `auto` interrupt each other.
-        let method = if self.query.is_turn { "with `auto`" } else { method };
-        let clients = if is_lazy && !self.query.is_turn { ", clients pausing between commands" } else { "" };
+        let method = if self.query.turn.is_some() { "with `auto`" } else { method };
+        let clients =
+            if is_lazy && self.query.turn.is_none() { ", clients pausing between commands" } else { "" };
 
         if let Ok(mut running) = running.lock() {
             *running = format!("looking for {aim} {method}{clients}");

@@ -92,14 +92,14 @@ impl Run<'_> {
         };
 
         // Another turn may have a use for the option.
-        if let Some(warning) = idle_option.clone().filter(|_| !self.query.is_turn) {
+        if let Some(warning) = idle_option.clone().filter(|_| self.query.turn.is_none()) {
             warnings.add(warning);
         }
         self.report.ledger.warnings.merge(warnings);
 
         let failures = Vec::from_iter(earlier.iter().chain([&results]).filter(|it| it.verdict.is_failure()));
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
-        let skips_steps = self.query.ignored.as_ref().is_some_and(Ignored::has_panics);
+        let skips_steps = self.query.ignored_in_turn().is_some_and(Ignored::has_panics);
         let has_failed = !failures.is_empty() || !self.report.earlier.is_empty() || skips_steps;
         let mut safety = match seen.as_ref().filter(|_| !results.verdict.is_failure()) {
             // A search that ignores failures establishes nothing, but lazy clients may show further ones.
@@ -136,7 +136,7 @@ impl Run<'_> {
             if is_limited {
                 (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
                 all.remarks.would_weaken = details.remarks.would_weaken;
-                all.remarks.would_use_persistent_sets = details.remarks.would_use_persistent_sets;
+                all.remarks.unreduced = details.remarks.unreduced;
                 all.remarks.pile = details.remarks.pile;
             }
             self.report.earlier.extend(earlier);

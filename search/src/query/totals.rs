@@ -14,8 +14,7 @@ use super::report::Report;
 use super::witness::Witness;
 use crate::model::state::State;
 use crate::results::{Coverage, Results, Stats, Verdict};
-use crate::storage::space::pile::Piled;
-use crate::strategy::exhaustive::Reduction;
+use crate::strategy::exhaustive::{Reduction, Remarks};
 use crate::strategy::guided::Reach;
 
 /// The searches so far.
@@ -50,8 +49,8 @@ struct Searched {
     visited: Vec<Covered>,
     /// The reduction of that search.
     reduction: Option<Reduction>,
-    /// The message that had piled up in it.
-    pile: Option<Piled>,
+    /// The facts about it.
+    remarks: Remarks,
     /// Its states that satisfy goals.
     witnesses: Vec<Option<Witness>>,
     /// The notes of that search, or else of the last walks.
@@ -75,7 +74,7 @@ impl Totals {
         } else {
             searched.visited.clone_from(&details.paces);
             searched.reduction.clone_from(&details.reduction);
-            searched.pile.clone_from(&details.remarks.pile);
+            searched.remarks.clone_from(&details.remarks);
             searched.witnesses.clone_from(&details.witnesses);
         }
         if details.reach.is_none() || searched.visited.is_empty() {
@@ -183,14 +182,15 @@ impl Totals {
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
         let own = self.systems.get(&OWN);
-        if let Some(Searched { walked: (steps, depth), visited, reduction, pile, .. }) =
+        if let Some(Searched { walked: (steps, depth), visited, reduction, remarks, .. }) =
             own.filter(|_| self.systems.len() == 1)
         {
             let walks = format!("guided walks took {}, and reached depth {depth}", counted(*steps, "step"));
             report.details.parts = [walks].into_iter().chain(visited.iter().map(Covered::text)).collect();
             report.details.reduction.clone_from(reduction);
             report.details.paces.clone_from(visited);
-            report.details.remarks.pile.clone_from(pile);
+            report.details.remarks.pile.clone_from(&remarks.pile);
+            report.details.remarks.unreduced.clone_from(&remarks.unreduced);
             report.notes.extend_from_slice(&report.details.parts);
         }
         report.notes.extend(own.iter().flat_map(|own| own.notes.iter().cloned()));

@@ -10,39 +10,42 @@ pub(crate) type Work = u64;
 /// Is called between the rounds of an exhaustive search, and may run other searches meanwhile. Returns whether to continue.
 pub(crate) type Pause<'a> = &'a mut dyn FnMut(Paused<'_>) -> bool;
 
-/// The number of an exhaustive search's rivals.
-pub(crate) const RIVALS: usize = 2;
-
 /// An exhaustive search between two rounds.
 pub(crate) struct Paused<'a> {
     /// Its work since the last pause.
     pub(crate) work: Work,
     /// They run only if the callee advances them.
-    pub(crate) rivals: [&'a mut dyn Rival; RIVALS],
-    /// Whether it has reached a limit, so that only a rival can still decide it.
+    pub(crate) alternatives: &'a mut dyn Alternatives,
+    /// Whether it has reached a limit, so that only an alternative can still decide it.
     pub(crate) is_over: bool,
 }
 
-/// Another way to the result of an exhaustive search.
-pub(crate) trait Rival {
-    /// Returns `None` unless it has something to do.
-    fn prospect(&self) -> Option<Prospect>;
+/// The searches whose results could replace that of an exhaustive search.
+pub(crate) trait Alternatives {
+    /// Returns those that have something to do, by method.
+    fn list(&self) -> Vec<Alternative>;
 
-    /// Returns whether it should continue after the search has reached a limit.
-    fn runs_alone(&self, prospect: Prospect) -> bool {
-        prospect == Prospect::Gains
-    }
-
-    /// Runs for a short while, and returns that work.
-    fn advance(&mut self) -> Work;
+    /// Runs one for a short while, and returns that work.
+    fn advance(&mut self, alternative: Alternative) -> Work;
 }
 
-/// The chances of a rival, judged by the sizes of both searches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Prospect {
-    /// It is likely to end first.
-    Gains,
-    Doubtful,
+/// One of those searches.
+#[derive(Clone, Copy)]
+pub(crate) struct Alternative {
+    pub(crate) method: Method,
+    /// Its place among those of its method.
+    pub(crate) place: usize,
+    /// Whether its method is likely to end first, judged by the sizes of the searches.
+    pub(crate) is_promising: bool,
+    /// Within a method, the fewer states a search needs for a tuple, the more work it gets.
+    pub(crate) states_per_tuple: u64,
+    pub(crate) work: Work,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Method {
+    PersistentSets,
+    WeakerLinks,
 }
 
 /// A step of a plain search.

@@ -1,7 +1,6 @@
 //! The graph of all states and steps, with losses, in breadth-first order.
 
 use std::ops::Range;
-use std::sync::atomic::Ordering;
 
 use ahash::AHashSet;
 use framework::testing::{Action, Locals, Predicate};
@@ -310,8 +309,7 @@ impl<'s> Graph<'s> {
         // A prune or an assumption may bound them.
         let engine = &self.stepper.engine;
         let mut cuts = engine.pruned.iter().enumerate().filter(|(prune, _)| Some(*prune) != self.done);
-        let is_bounded =
-            engine.properties.has_read_network.load(Ordering::Relaxed) || cuts.any(|(_, states)| *states > 0);
+        let is_bounded = engine.properties.network_reader().is_some() || cuts.any(|(_, states)| *states > 0);
         if is_bounded {
             return None;
         }

@@ -1,49 +1,44 @@
-//! [`Strategy::Auto`]: a list of [attempts](attempt), among which the [scheduler] shares the time and the budget.
-//!
-//! To add an attempt, implement [`Attempt`] in a file of this folder, and put it into the list in [`Query::run_attempts`].
+//! [`Strategy::Auto`]: several searches, among which the [scheduler] shares the time and the budget.
 
-mod attempt;
-mod exhaustive;
-mod generated;
 mod progress;
-pub(super) mod rivals;
 mod scheduler;
-mod shallow;
+mod turns;
 mod walks;
 
 use std::ops::ControlFlow::{Break, Continue};
 use std::time::Instant;
 
-use self::attempt::Attempt;
-use self::exhaustive::Exhaustive;
-use self::generated::Generated;
+use framework::testing::Predicate;
+use tracefile::numbers::counted;
+
 use self::progress::Progress;
-use self::scheduler::{Account, End, Scheduler};
-use self::shallow::Shallow;
-use self::walks::Walks;
+use self::scheduler::Scheduler;
+use self::turns::{End, Turns};
 use super::allocation::Turn;
 use super::ledger::{Key, OWN};
-use super::obligation::{ObligationKind as Kind, Status};
-use super::refusal::QueryError;
+use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
+use super::omission::Omission;
+use super::refusal::{Feature, QueryError};
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
-use super::totals::Totals;
 use super::{Query, Strategy};
+use crate::model::ignored::Ignored;
 use crate::results::{Budget, Verdict};
-use crate::strategy::work::Work;
 
-/// The steps of the short walks that look for a goal first, after a large proof.
-const GOAL_STEPS: u64 = 50_000;
-
-/// The limits of the attempts that [follow an undecided plain search](super::fallback).
-#[derive(Clone, Copy)]
-pub(super) struct Fallback {
-    pub(super) work: Work,
-    pub(super) work_of_walks: Work,
-    pub(super) states: u64,
-    /// Whether a reduced search applies. A plain one would only visit the same states again.
-    pub(super) reduces: bool,
+/// The options that `auto` adds to a query when it runs it as one of its searches.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TurnOptions {
+    /// The failures that earlier turns have reported.
+    pub(super) ignored: Option<Ignored>,
+    /// The first campaign of a guided search that continues an earlier one.
+    pub(super) first_campaign: u64,
+    /// Whether the reduction begins only once it pays.
+    pub(super) reduces_late: bool,
+    /// Whether persistent sets and weaker links compete with a breadth-first search.
+    pub(super) has_alternatives: bool,
+    /// The goals of the whole query, for which the search looks among its states.
+    pub(super) sought: Vec<Predicate>,
 }
 
 /// Runs the search of a turn, or returns `None` if its system cannot be built. Its second argument adapts the query for that system.
@@ -90,20 +85,22 @@ impl Query {
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
     ) -> Result<Report, E> {
-        self.run_attempts(own, search, None)
+        self.run_auto(own, search, None)
     }
 
-    /// Runs the attempts, and then the searches for the goals and the liveness properties of the own system.
-    pub(super) fn run_attempts<E: From<QueryError>>(
+    /// Runs the turns, and then the searches for the goals and the liveness properties of the own system. They add to what a `plain`
+    /// search has established.
+    fn run_auto<E: From<QueryError>>(
         &self,
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
-        fallback: Option<Fallback>,
+        plain: Option<&Report>,
     ) -> Result<Report, E> {
         let query = Self { strategy: Strategy::Auto, ..self.clone() };
         query.validate().map_err(QueryError::from)?;
 
         let mut progress = Progress::default();
+        progress.ledger = plain.map(|plain| plain.ledger.clone()).unwrap_or_default();
         progress.ledger.open(Key::new(Kind::Systems, 0, false), "every drawn system");
         progress.ledger.open_goals(&query);
         if own.is_some() {
@@ -112,46 +109,25 @@ impl Query {
             progress.ledger.open_liveness(&query, false, true);
         }
 
-        // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.
-        let mut walks = Walks::new(&query, fallback.map(|fallback| fallback.work_of_walks));
-        let mut shallow = Shallow::default();
-        let mut generated = Generated::new(own.is_some());
-        let mut exhaustive = Exhaustive::new(&query, fallback.is_none());
-        let attempts: Vec<&mut dyn Attempt> = match (own, fallback) {
-            (None, _) => vec![&mut generated],
-            (Some(_), None) => vec![&mut walks, &mut shallow, &mut generated, &mut exhaustive],
-            (Some(_), Some(Fallback { reduces: true, .. })) => vec![&mut walks, &mut exhaustive],
-            (Some(_), Some(Fallback { reduces: false, .. })) => vec![&mut walks],
-        };
-
+        let scheduler = Scheduler::new(&query, own.is_some(), plain);
         let begun = Instant::now();
-        let scheduler = Scheduler {
-            query: &query,
-            own,
-            search_generated: search,
-            accounts: attempts.into_iter().map(Account::of).collect(),
-            progress: &mut progress,
-            budget: fallback.map_or(query.budget(), |fallback| fallback.states),
-            max_work: fallback.map_or(Work::MAX, |fallback| fallback.work),
-            begun,
-        };
-        let verdict = match scheduler.run() {
+        let mut turns = Turns { query: &query, own, search_generated: search, scheduler, progress, begun };
+        let verdict = match turns.run() {
             Continue(()) => Verdict::BudgetSpent(Budget::States),
             Break(End::Interrupted(verdict)) => verdict,
             Break(End::Error(error)) => return Err(error),
-            Break(End::Found(turn, report)) => return Ok(progress.report_of_finding(turn, *report)),
+            Break(End::Found(turn, report)) => return Ok(turns.progress.report_of_finding(turn, *report)),
         };
 
         // Once every system is exhausted, walks only sample healing, and the limit that ends them leaves nothing open.
-        let may_generate = fallback.is_none() && generated.allocation.may_draw();
-        let is_open = may_generate || !progress.totals.is_all_complete();
+        let is_open = turns.scheduler.allocation.may_draw() || !turns.progress.totals.is_all_complete();
         let is_limit = matches!(verdict, Verdict::BudgetSpent(Budget::Time | Budget::States));
         let limit = (is_open || !is_limit).then_some(verdict);
-        let mut report = progress.report(limit, begun.elapsed());
+        let mut report = turns.progress.report(limit, begun.elapsed());
 
         let faults = &self.settings.faults;
         let wants_faults = !faults.is_off() || faults.chosen().next().is_some();
-        if let Some(warning) = progress.totals.idle_option()
+        if let Some(warning) = turns.progress.totals.idle_option()
             && wants_faults
             && report.earlier.is_empty()
         {
@@ -160,51 +136,43 @@ impl Query {
 
         if let Some(start) = own {
             if report.earlier.is_empty() && self.is_enough(&report.results.verdict) {
-                self.reach_own_goals(start, &progress.totals, &mut report)?;
+                self.reach_own_goals(start, &mut turns, &mut report)?;
             }
-            // An undecided fallback leaves the first report in place, which has liveness already.
-            if fallback.is_none() || self.is_enough(&report.results.verdict) {
-                query.check_liveness(start, &mut report)?;
+            // The search for liveness is the same after any strategy. Only `auto` of the user's own may leave it open in a pass.
+            match plain {
+                None => query.check_liveness(start, &mut report)?,
+                Some(plain) if has_checked_liveness(plain) => report.finishes.clone_from(&plain.finishes),
+                Some(_) => self.check_liveness(start, &mut report)?,
             }
         }
 
         let mut report = report.concluded(&query);
         if !report.results.verdict.is_failure() {
-            progress.totals.complete_coverage(&mut report);
+            turns.progress.totals.complete_coverage(&mut report);
         }
         Ok(report)
     }
 
-    /// Searches for the goals of the query's own system. Each strategy gets the whole budget for those that the one before has left.
-    fn reach_own_goals(
+    /// Searches for the goals of the query's own system.
+    fn reach_own_goals<E: From<QueryError>>(
         &self,
         start: &dyn Start,
-        totals: &Totals,
+        turns: &mut Turns<'_, E>,
         report: &mut Report,
     ) -> Result<(), QueryError> {
-        let (reduce, results) = (totals.is_reduced(OWN), report.results.clone());
-        let weakens = totals.is_weakened(OWN);
+        let totals = &turns.progress.totals;
+        let results = report.results.clone();
         report.details.witnesses = totals.witnesses(OWN);
-        let walks = (Strategy::Guided, self.budget());
-        let exhaustive = (Strategy::Bfs, self.budget());
-        let searches: &[_] = match totals.is_complete(OWN) {
-            false => &[walks, exhaustive],
-            // Reaching a goal breadth first takes about as long as the proof, and far longer if that was a rival's.
-            true if weakens
-                || totals.has_persistent_sets(OWN)
-                || reduce && results.stats.states > GOAL_STEPS =>
-            {
-                &[(Strategy::Guided, self.budget().min(GOAL_STEPS)), exhaustive, walks]
-            }
-            // A goal that reads the network turns the reduction off.
-            true if reduce => &[exhaustive, walks],
-            true => &[exhaustive],
-        };
-        for &(strategy, states) in searches {
-            let query = &Self { strategy, reduce, weakens, ..self.clone() };
+
+        let options = TurnOptions { has_alternatives: totals.is_weakened(OWN), ..TurnOptions::default() };
+        let mut query = Self { reduce: totals.is_reduced(OWN), turn: Some(options), ..self.clone() };
+        for (strategy, states) in turns.scheduler.turn_to_goals(totals, results.stats.states, self.budget()) {
+            query.strategy = strategy;
             let settings = self.settings.clone().max_states(states);
-            Run { query, start, settings, report }.reach_goals()?;
+            let mut run = Run { query: &query, start, settings, report };
+            run.reach_goals(&mut |paused| turns.fill_pause(paused, None).is_continue())?;
         }
+
         // The limit of one strategy does not matter if the other has reached the goal, or if another goal is unreachable.
         let goals =
             || report.ledger.own().filter(|(key, ..)| key.kind == Kind::Goal).map(|(.., entry)| entry);
@@ -216,9 +184,72 @@ impl Query {
         Ok(())
     }
 
-    /// Returns the steps of all searches together.
+    /// Returns whether `auto` continues if the plain search is undecided.
+    pub(super) fn may_continue_with_auto(&self) -> bool {
+        let is_plain = self.strategy == Strategy::Bfs && !self.reduce && self.peers.is_none();
+        self.falls_back && is_plain && self.is_unlimited()
+    }
+
+    /// Returns the report of `auto` if it [continues](Self::falls_back) and decides more, and else that of the plain search.
+    pub(super) fn continue_with_auto(
+        &self,
+        start: &dyn Start,
+        mut plain: Report,
+    ) -> Result<Report, QueryError> {
+        if !self.may_continue_with_auto() || !leaves_room_for_auto(&plain) {
+            return Ok(plain);
+        }
+
+        let mut auto =
+            self.run_auto::<QueryError>(Some(start), &mut |_, _| Err(Unsearched::Absent), Some(&plain))?;
+        let states = counted(plain.results.stats.states, "state");
+        let note =
+            format!("breadth-first search was inconclusive after {states}, so the strategy `auto` followed");
+        if !decides_more(&auto, &plain) {
+            plain.advice.retain(|feature| *feature != Feature::Reduce);
+            plain.notes.extend([note].into_iter().chain(auto.details.parts));
+            plain.warnings.extend(auto.details.remarks.unreduced);
+            return Ok(plain);
+        }
+
+        auto.results.stats.elapsed += plain.results.stats.elapsed;
+        auto.notes.insert(0, note);
+        auto.details.has_fallen_back = true;
+        Ok(auto)
+    }
+
+    /// Returns the steps of all searches together. Without a limit of the user's, the exhaustive search may visit as many states by itself.
     pub(super) fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { self.default_limit() };
         self.settings.max_states.unwrap_or(default)
+    }
+}
+
+/// Returns whether a plain search has left something undecided that walks or a reduction can decide.
+fn leaves_room_for_auto(plain: &Report) -> bool {
+    let is_open = |Obligation { kind, status, .. }: &Obligation| match (kind, &plain.results.verdict) {
+        (Kind::Handlers, Verdict::BudgetSpent(Budget::States)) => matches!(status, Status::UpToStates { .. }),
+        (Kind::Healing, Verdict::Exhausted) => plain.conclusion == Conclusion::Undecided,
+        _ => false,
+    };
+    !matches!(plain.conclusion, Conclusion::Failed | Conclusion::Trapped)
+        && plain.obligations.iter().any(is_open)
+}
+
+/// Returns whether no property is left for the search for liveness, which a missed goal may have prevented.
+fn has_checked_liveness(plain: &Report) -> bool {
+    let of_runs = [Kind::Deadlock, Kind::CanFinish, Kind::Livelock, Kind::Liveness];
+    plain.obligations.iter().all(|it| it.status != Status::Open || !of_runs.contains(&it.kind))
+}
+
+/// Returns whether the report of `auto` should replace that of the plain search, whose counts are otherwise kept.
+fn decides_more(auto: &Report, plain: &Report) -> bool {
+    let is_limited = auto.omissions.iter().any(|it| matches!(it, Omission::States(_) | Omission::Sampled));
+    match auto.conclusion {
+        Conclusion::Undecided => auto.results.verdict == Verdict::Canceled,
+        Conclusion::Failed | Conclusion::Trapped => true,
+        _ if !is_limited => true,
+        Conclusion::GoalNotFound => auto.ledger.own().any(|(.., entry)| entry.is_unreachable()),
+        _ => matches!(plain.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound),
     }
 }

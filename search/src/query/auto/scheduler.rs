@@ -1,333 +1,272 @@
-//! Shares the time and the budget of a query among its [attempts](Attempt).
+//! Chooses each search of `auto`, and keeps the accounts of their time and their budget.
 //!
-//! The next turn goes to the first attempt in the list that applies [first](Applies::First). If there is none, it goes to the one that
-//! has done the least [work](crate::strategy::work). Work is counted and not timed, so the order is the same on every machine.
+//! Short searches that may find a failure at once come first. The others share the time: the one that has done the least
+//! [work](crate::strategy::work) goes next. Work is counted and not timed, so the order is the same on every machine.
 //!
-//! A turn is one search. A long search reports its work after each round, and pauses while the other attempts catch up with it. So it
-//! never starts over for their sake. Its [rivals](super::rivals) get their turns in those pauses too, and their work counts as its own.
+//! The exhaustive search pauses after each round, until the others have caught up with it. Its [alternatives](Alternative) run in those
+//! pauses too. Either can be a thousand times as fast or hopeless, so its share of the time follows its promise.
 
-use std::cell::Cell;
-use std::ops::ControlFlow::{self, Break, Continue};
-use std::time::Instant;
+use framework::sorted::SortedMap;
 
-use super::attempt::{Applies, Attempt};
+use super::TurnOptions;
 use super::progress::Progress;
-use super::rivals::Shares;
-use super::{SearchDrawn, Unsearched};
-use crate::query::allocation::Turn;
+use super::walks::Walks;
+use crate::query::allocation::{self, Allocation, FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
-use crate::query::refusal::QueryError;
 use crate::query::report::Report;
-use crate::query::start::Start;
+use crate::query::totals::Totals;
 use crate::query::{Query, Strategy};
-use crate::results::{Budget, Verdict};
-use crate::strategy::engine::memory::MEASURED_MIN;
-use crate::strategy::engine::{default_threads, overtime};
-use crate::strategy::guided;
-use crate::strategy::work::Work;
+use crate::strategy::work::{Alternative, Method, Work};
 
-/// The reason why no further turn is taken, although an attempt may still apply.
-pub(super) enum End<E> {
-    /// The search of this turn has concluded on its finding.
-    Found(Turn, Box<Report>),
-    Interrupted(Verdict),
-    Error(E),
+/// The steps of a system's walks for each state of its shallow searches.
+const STEPS_PER_STATE: u64 = 16;
+
+/// A promising alternative gets this many times the work of the exhaustive search.
+const PROMISING_SHARE: Work = 4;
+
+/// The exhaustive search gets this many times the work of any other alternative.
+const DOUBTFUL_PART: Work = 32;
+
+/// The steps of the short walks that look for a goal first, after a large proof.
+const GOAL_STEPS: u64 = 50_000;
+
+/// The purpose of a search.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// Guided walks of the query's own system.
+    Walks,
+    /// A short breadth-first search for a rare failure near the start, after walks that still reach new states.
+    Shallow,
+    /// A search of a generated system, in the order of the [`Allocation`].
+    Generated,
+    /// The one long search of the query's own system.
+    Exhaustive,
 }
 
-pub(super) type Flow<E> = ControlFlow<End<E>>;
-
-/// The limits that a paused search sets for the turns in its pause.
-#[derive(Clone, Copy)]
-struct Room {
-    /// Only attempts that have done less work get a turn.
-    work: Work,
-    /// The part of the budget that the paused search may still need.
-    reserved_states: u64,
-    memory: Option<u64>,
+/// The next thing to run.
+pub(super) enum Next {
+    Search(Kind, Turn),
+    Alternative(Alternative),
 }
 
-impl Room {
-    const UNLIMITED: Self = Self { work: Work::MAX, reserved_states: 0, memory: None };
+/// The progress of the exhaustive search.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Waits,
+    /// It has begun, and set this much of the budget aside.
+    Runs(u64),
+    HasEnded,
 }
 
-/// An attempt, and the work that it has done.
-pub(super) struct Account<'a> {
-    /// `None` during its turn, so that it gets no other in its own pauses.
-    attempt: Option<&'a mut dyn Attempt>,
-    work: Work,
+pub(super) struct Scheduler {
+    /// `None` without an own system, as in graded tests.
+    walks: Option<Walks>,
+    pub(super) allocation: Allocation,
+    /// For each system, the budget of its last shallow search.
+    shallow: SortedMap<usize, u64>,
+    exhaustive: Stage,
+    /// Whether a plain search has already reached its limit where the reduction applies.
+    reduces_at_once: bool,
+
+    /// The states and steps that are neither spent nor set aside.
+    budget: u64,
+    /// The states that the exhaustive search may visit whatever the others spend, unless the user has limited all together.
+    budget_of_proof: Option<u64>,
+    /// By [`Kind`]. That of the exhaustive search includes its alternatives.
+    work: [Work; 4],
+    /// Whether the generated systems have stopped coming first, and so have begun to share the time.
+    has_generated_yielded: bool,
+    /// By [`Method`], the work that its alternatives may still do. It is negative after a round that took more than was left.
+    credit: [i64; 2],
 }
 
-impl<'a> Account<'a> {
-    pub(super) fn of(attempt: &'a mut dyn Attempt) -> Self {
-        Self { attempt: Some(attempt), work: 0 }
-    }
-}
-
-pub(super) struct Scheduler<'a, E> {
-    pub(super) query: &'a Query,
-    pub(super) own: Option<&'a dyn Start>,
-    pub(super) search_generated: SearchDrawn<'a, E>,
-    pub(super) accounts: Vec<Account<'a>>,
-    pub(super) progress: &'a mut Progress,
-    /// The states and steps that are not yet spent.
-    pub(super) budget: u64,
-    /// The limit on the work of all attempts together.
-    pub(super) max_work: Work,
-    pub(super) begun: Instant,
-}
-
-impl<'a, E: From<QueryError>> Scheduler<'a, E> {
-    /// Takes turns until the budget is spent or no attempt applies.
-    pub(super) fn run(mut self) -> Flow<E> {
-        self.take_turns(Room::UNLIMITED)
+impl Scheduler {
+    pub(super) fn new(query: &Query, has_own_system: bool, plain: Option<&Report>) -> Self {
+        Self {
+            walks: has_own_system.then(|| Walks::new(query)),
+            allocation: Allocation::new(u64::MAX),
+            shallow: SortedMap::new(),
+            exhaustive: if has_own_system { Stage::Waits } else { Stage::HasEnded },
+            reduces_at_once: plain.is_some_and(|plain| plain.details.remarks.would_reduce),
+            budget: query.budget(),
+            budget_of_proof: query.is_unlimited().then_some(query.default_limit()),
+            work: [0; 4],
+            has_generated_yielded: false,
+            credit: [0; 2],
+        }
     }
 
-    fn take_turns(&mut self, room: Room) -> Flow<E> {
-        while self.budget > room.reserved_states
-            && let Some(number) = self.choose(room)
-        {
-            self.check_work()?;
-
-            let attempt = self.accounts[number].attempt.take().expect("it was chosen because it waits");
-            let flow = self.take_turn(attempt, number, room);
-            self.accounts[number].attempt = Some(attempt);
-            flow?;
-        }
-        Continue(())
-    }
-
-    /// Returns the number of the attempt whose turn it is.
-    fn choose(&self, room: Room) -> Option<usize> {
-        let mut in_turn = Vec::new();
-        for (number, account) in self.accounts.iter().enumerate() {
-            let waiting = account.attempt.as_ref().filter(|_| account.work < room.work);
-            match waiting.map(|attempt| attempt.applies(self.progress)) {
-                Some(Applies::First) => return Some(number),
-                Some(Applies::InTurn) => in_turn.push(number),
-                Some(Applies::No) | None => {}
-            }
-        }
-        in_turn.into_iter().min_by_key(|number| self.accounts[*number].work)
-    }
-
-    fn check_work(&self) -> Flow<E> {
-        let work: Work = self.accounts.iter().map(|account| account.work).sum();
-        if work >= self.max_work {
-            return Break(End::Interrupted(Verdict::BudgetSpent(Budget::States)));
-        }
-        Continue(())
-    }
-
-    /// Runs the next search of an attempt, charges it, and adds its result to the progress.
-    fn take_turn(&mut self, attempt: &mut dyn Attempt, number: usize, room: Room) -> Flow<E> {
-        let Some(turn) = attempt.next_turn(self.progress, self.budget - room.reserved_states) else {
-            return Continue(());
-        };
-
-        let known_failures = self.progress.failures.len();
-        let (searched, in_pauses) = self.search(attempt, number, turn, room);
-        let mut report = match searched {
-            Ok(report) => report,
-            Err(Unsearched::Error(error)) => return Break(End::Error(error)),
-            Err(unsearched) => {
-                if let Unsearched::Refused(reason) = unsearched {
-                    self.progress.totals.skip(reason);
-                }
-                attempt.record(turn, None);
-                return Continue(());
-            }
-        };
-
-        let cost = attempt.cost(turn, &report);
-        self.budget = self.budget.saturating_sub(cost.states);
-        self.accounts[number].work += cost.work;
-
-        // A finding in a pause came before the one of this search.
-        let is_outdated = self.progress.failures.len() > known_failures;
-        self.progress.keep_failures(turn, &mut report, self.query);
-        if matches!(in_pauses, Break(End::Found(..) | End::Error(_))) {
-            return in_pauses;
-        }
-        let verdict = &report.results.verdict;
-        if verdict.is_failure() || matches!(verdict, Verdict::GoalFound { .. }) {
-            return Break(End::Found(turn, Box::new(report)));
-        }
-
-        // The attempt does not learn of this search, so it begins again, and then ignores the failure that a pause has found.
-        if is_outdated && in_pauses.is_continue() {
-            self.progress.ledger.adopt(turn.system, &report.ledger);
-            return Continue(());
-        }
-
-        self.progress.add(turn, &report);
-        attempt.record(turn, Some(&report));
-        in_pauses?;
-        if attempt.settles(verdict) { Break(End::Interrupted(verdict.clone())) } else { Continue(()) }
-    }
-
-    /// Runs the search of a turn. Also returns how the turns in its pauses have ended; the search is canceled if they have.
-    fn search(
+    /// Returns what runs next. In a pause, `None` lets the paused search continue, which `is_over` if it has reached a limit.
+    pub(super) fn next(
         &mut self,
-        attempt: &dyn Attempt,
-        number: usize,
-        turn: Turn,
-        room: Room,
-    ) -> (Result<Report, Unsearched<E>>, Flow<E>) {
-        let adapt = self.adapter(attempt, turn, room);
-        let Some(start) = self.own.filter(|_| turn.system == OWN) else {
-            return (self.search_generated(turn, &adapt), Continue(()));
-        };
-
-        let mut query = self.query.clone();
-        adapt(&mut query);
-
-        let mut in_pauses = Continue(());
-        let searched = if attempt.pauses() {
-            // It keeps three quarters of the memory. A limit that is held against the resident size must remain one.
-            let memory = query.settings.max_memory.unwrap_or_else(supervisor::default_limit);
-            let least = if memory >= MEASURED_MIN { MEASURED_MIN } else { 0 };
-            query.settings.max_memory = Some(least.max(memory - memory / 4));
-
-            let reserved_states = room.reserved_states + turn.states;
-            let known_failures = self.progress.failures.len();
-            let mut spend = |work| {
-                if in_pauses.is_continue() {
-                    self.accounts[number].work += work;
-                    let work = self.accounts[number].work;
-                    in_pauses = self.catch_up(Room { work, reserved_states, memory: Some(memory / 4) });
-                }
-                in_pauses.is_continue() && self.progress.failures.len() == known_failures
-            };
-            let mut shares = Shares::default();
-            query.run_pausing(start, &mut |paused| shares.serve(paused, &mut spend))
-        } else {
-            query.run(start)
-        };
-        (searched.map_err(|error| Unsearched::Error(error.into())), in_pauses)
-    }
-
-    /// Runs the turn of a generated system, whose liveness properties are left out.
-    fn search_generated(&mut self, turn: Turn, adapt: &dyn Fn(&mut Query)) -> Result<Report, Unsearched<E>> {
-        let has_liveness = Cell::new(false);
-        let report = (self.search_generated)(turn, &|query| {
-            has_liveness.set(!query.liveness.is_empty());
-            adapt(query);
-        })?;
-
-        self.progress.ledger.has_drawn_liveness |= has_liveness.get();
-        Ok(report)
-    }
-
-    fn catch_up(&mut self, room: Room) -> Flow<E> {
-        self.take_turns(room)?;
-        self.check_work()
-    }
-
-    /// Returns the function that makes a system's query that of a turn.
-    fn adapter<'t>(
-        &self,
-        attempt: &'t dyn Attempt,
-        turn: Turn,
-        room: Room,
-    ) -> impl Fn(&mut Query) + use<'a, 't, E> {
-        let whole = self.query;
-        let begun = self.begun;
-        let known = Vec::from_iter(self.progress.failures.iter().map(|failure| failure.verdict.clone()));
-
-        move |query| {
-            turn.apply(query);
-            attempt.adapt(turn, query);
-
-            query.accept_bound = whole.accept_bound;
-            query.settings.max_time =
-                whole.settings.max_time.map(|max| max.saturating_sub(overtime::charged(begun)));
-            if let Some(memory) = room.memory {
-                fit_into(memory, query);
+        progress: &Progress,
+        alternatives: &[Alternative],
+        is_over: bool,
+    ) -> Option<Next> {
+        while let Some(kind) = self.choose(progress) {
+            if let Some(turn) = self.begin(kind, progress) {
+                return Some(Next::Search(kind, turn));
             }
-
-            // Goals have searches of their own after the turns. A search that ends at a goal looks for no others, and only lists them.
-            if whole.settings.goals.is_empty() {
-                query.reachable.clear();
-            }
-            for verdict in &known {
-                query.ignore(verdict);
-            }
-
-            // Liveness is checked after the turns, too.
-            query.clear_liveness();
-            query.losses = query.losses.filter(|_| query.settings.stuck.is_some());
-        }
-    }
-}
-
-/// Limits the memory of a query. Walks get fewer threads instead, since a lower limit would also apply to the state of a walk.
-fn fit_into(memory: u64, query: &mut Query) {
-    let settings = &mut query.settings;
-    if query.strategy == Strategy::Bfs {
-        settings.max_memory = Some(memory);
-    } else {
-        let threads = settings.threads.unwrap_or_else(default_threads);
-        let fitting = usize::try_from(memory).unwrap_or(usize::MAX) / guided::THREAD_BYTES;
-        settings.threads = Some(threads.min(fitting).max(1));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::query::auto::attempt::Cost;
-
-    /// Breadth-first searches of one state, each of which costs this much work.
-    struct Fixed {
-        applies: Applies,
-        work: Work,
-        turns: u32,
-    }
-
-    fn fixed(applies: Applies, work: Work) -> Fixed {
-        Fixed { applies, work, turns: 0 }
-    }
-
-    impl Attempt for Fixed {
-        fn applies(&self, _: &Progress) -> Applies {
-            self.applies
         }
 
-        fn next_turn(&mut self, _: &Progress, _: u64) -> Option<Turn> {
-            self.turns += 1;
-            Some(Turn { system: OWN, strategy: Strategy::Bfs, states: 1, round: 0 })
-        }
-
-        fn adapt(&self, _: Turn, _: &mut Query) {}
-
-        fn cost(&self, _: Turn, _: &Report) -> Cost {
-            Cost { states: 1, work: self.work }
-        }
+        // A tuple of the real links gains networks with the depth, so those that it has at its limit say little about weaker links.
+        let runs_alone = |it: &Alternative| is_over && (it.is_promising || it.method == Method::WeakerLinks);
+        let due = alternatives.iter().filter(|it| self.credit[it.method as usize] > 0 || runs_alone(it));
+        due.min_by_key(|it| (it.method, it.work * it.states_per_tuple)).copied().map(Next::Alternative)
     }
 
-    /// Returns how many of twelve turns each attempt gets.
-    fn schedule<const N: usize>(mut attempts: [Fixed; N]) -> [u32; N] {
-        let system = models::timer_ring::system(3, 3);
-        let scheduler = Scheduler::<QueryError> {
-            query: &Query::default(),
-            own: Some(&system),
-            search_generated: &mut |_, _| Err(Unsearched::Absent),
-            accounts: attempts.iter_mut().map(|attempt| Account::of(attempt)).collect(),
-            progress: &mut Progress::default(),
-            budget: 12,
-            max_work: Work::MAX,
-            begun: Instant::now(),
+    fn choose(&self, progress: &Progress) -> Option<Kind> {
+        if self.budget == 0 {
+            return None;
+        }
+
+        // A lab that never runs out of new and growing systems gets the whole budget.
+        let first = [
+            (Kind::Walks, self.walks.as_ref().is_some_and(|walks| !walks.has_begun)),
+            (Kind::Shallow, self.shallow_turn(progress).is_some()),
+            (Kind::Generated, self.allocation.has_shares()),
+        ];
+        let in_turn = [
+            (Kind::Walks, self.walks.is_some() && progress.totals.needs_walks(OWN)),
+            (Kind::Generated, self.allocation.has_reserve()),
+            (Kind::Exhaustive, self.exhaustive == Stage::Waits && !progress.totals.is_complete(OWN)),
+        ];
+
+        let work = |kind: &Kind| self.work[*kind as usize];
+        let is_paused = matches!(self.exhaustive, Stage::Runs(_));
+        let is_due = |(kind, applies): (Kind, bool)| {
+            (applies && (!is_paused || work(&kind) < work(&Kind::Exhaustive))).then_some(kind)
         };
-        assert!(scheduler.run().is_continue());
-        attempts.map(|attempt| attempt.turns)
+        first.into_iter().find_map(is_due).or_else(|| in_turn.into_iter().filter_map(is_due).min_by_key(work))
     }
 
-    #[test]
-    fn attempts_get_equal_work_unless_one_comes_first() {
-        let attempts = [fixed(Applies::InTurn, 1), fixed(Applies::InTurn, 3), fixed(Applies::No, 1)];
-        assert_eq!(schedule(attempts), [9, 3, 0]);
+    /// Returns the turn of a kind, unless an earlier search has made it unnecessary.
+    fn begin(&mut self, kind: Kind, progress: &Progress) -> Option<Turn> {
+        let totals = &progress.totals;
+        match kind {
+            Kind::Walks => Some(self.walks.as_mut()?.next_turn(totals.walked(OWN), self.budget)),
+            Kind::Shallow => {
+                let turn = self.shallow_turn(progress)?;
+                self.shallow.insert(turn.system, turn.states);
+                Some(Turn { states: turn.states.min(self.budget), ..turn })
+            }
+            Kind::Generated => {
+                self.has_generated_yielded |= !self.allocation.has_shares();
+                self.allocation.next_within(self.budget).filter(|turn| match turn.strategy {
+                    Strategy::Bfs => !totals.is_complete(turn.system),
+                    _ => totals.needs_walks(turn.system),
+                })
+            }
+            // Beside it, the others keep half of their budget, or a third if the walks reach nothing new.
+            Kind::Exhaustive => {
+                let all = self.budget;
+                self.budget =
+                    if totals.is_growing(OWN) { all / 2 } else { all.saturating_sub(FIRST_STEPS) / 3 };
 
-        let attempts = [fixed(Applies::InTurn, 1), fixed(Applies::First, 3)];
-        assert_eq!(schedule(attempts), [0, 12]);
+                let set_aside = all - self.budget;
+                self.exhaustive = Stage::Runs(set_aside);
+                let states = self.budget_of_proof.unwrap_or(set_aside);
+                Some(Turn { system: OWN, strategy: Strategy::Bfs, states, round: 0 })
+            }
+        }
+    }
+
+    /// Returns the search that follows the latest walks, if it would be at least twice as large as the last of their system.
+    fn shallow_turn(&self, progress: &Progress) -> Option<Turn> {
+        let walks =
+            progress.latest.filter(|turn| turn.strategy == Strategy::Guided && self.walks.is_some())?;
+        let totals = &progress.totals;
+        let is_beside_exhaustive = walks.system == OWN && walks.states > FIRST_STEPS;
+        if !totals.is_growing(walks.system) || totals.is_complete(walks.system) || is_beside_exhaustive {
+            return None;
+        }
+
+        let last = self.shallow.get(&walks.system).copied().unwrap_or(0);
+        let states = (totals.walked(walks.system) / STEPS_PER_STATE).saturating_sub(last);
+        (states > 0 && states >= 2 * last).then_some(Turn { strategy: Strategy::Bfs, states, ..walks })
+    }
+
+    /// Returns the options of a turn that has just begun.
+    pub(super) fn options(&self, kind: Kind, turn: Turn) -> TurnOptions {
+        let walks = self.walks.as_ref().filter(|_| kind == Kind::Walks);
+        TurnOptions {
+            first_campaign: walks.map_or(0, |walks| walks.campaigns.start),
+            // The turn of a generated system must be a search that a command can repeat.
+            reduces_late: turn.system == OWN && !self.reduces_at_once,
+            has_alternatives: kind == Kind::Exhaustive,
+            ..TurnOptions::default()
+        }
+    }
+
+    /// Charges a search that has ended.
+    pub(super) fn record(&mut self, kind: Kind, turn: Turn, report: &Report) {
+        let mut states = report.results.stats.states;
+        // Even walks that cannot take a step must yield.
+        let mut work = report.details.remarks.work.max(turn.states);
+        match (kind, &mut self.walks, self.exhaustive) {
+            (Kind::Walks, Some(walks), _) => {
+                states = turn.states;
+                work = walks.record(work, report);
+            }
+            (Kind::Generated, ..) => {
+                self.allocation.record(turn, report);
+                states = allocation::charge(states);
+                // Otherwise the own system could spend the rest of the budget on catching up.
+                work = if self.has_generated_yielded { work } else { 0 };
+            }
+            // Its pauses have reported its work.
+            (Kind::Exhaustive, _, Stage::Runs(set_aside)) => {
+                self.exhaustive = Stage::HasEnded;
+                self.budget += set_aside.saturating_sub(states);
+                return;
+            }
+            _ => {}
+        }
+
+        self.work[kind as usize] += work;
+        self.budget = self.budget.saturating_sub(states);
+    }
+
+    /// Lets the exhaustive search begin again.
+    pub(super) fn repeat_exhaustive(&mut self) {
+        self.exhaustive = Stage::Waits;
+    }
+
+    /// Charges a round of a paused search, which earns its alternatives their shares.
+    pub(super) fn record_round(&mut self, work: Work, alternatives: &[Alternative]) {
+        self.work[Kind::Exhaustive as usize] += work;
+        for of_method in alternatives.chunk_by(|a, b| a.method == b.method) {
+            let share = if of_method[0].is_promising { work * PROMISING_SHARE } else { work / DOUBTFUL_PART };
+            self.credit[of_method[0].method as usize] += share.cast_signed();
+        }
+    }
+
+    pub(super) fn record_alternative(&mut self, alternative: Alternative, work: Work) {
+        self.work[Kind::Exhaustive as usize] += work;
+        self.credit[alternative.method as usize] -= work.cast_signed();
+    }
+
+    /// Ends the turns. Returns the strategies and budgets of the searches for the goals, each for those that the one before has left.
+    pub(super) fn turn_to_goals(
+        &mut self,
+        totals: &Totals,
+        states: u64,
+        budget: u64,
+    ) -> Vec<(Strategy, u64)> {
+        self.budget = 0;
+
+        let walks = (Strategy::Guided, budget);
+        let exhaustive = (Strategy::Bfs, budget);
+        let is_by_alternative = totals.is_weakened(OWN) || totals.has_persistent_sets(OWN);
+        match totals.is_complete(OWN) {
+            false => vec![walks, exhaustive],
+            // Reaching a goal breadth first takes about as long as the proof, and far longer if that was an alternative's.
+            true if is_by_alternative || totals.is_reduced(OWN) && states > GOAL_STEPS => {
+                vec![(Strategy::Guided, budget.min(GOAL_STEPS)), exhaustive, walks]
+            }
+            // A goal that reads the network turns the reduction off.
+            true if totals.is_reduced(OWN) => vec![exhaustive, walks],
+            true => vec![exhaustive],
+        }
     }
 }

@@ -1,14 +1,13 @@
 //! The public way to run an exhaustive search without a query.
 
 use super::partial_order::PartialOrder;
-use super::weaker::{Ladder, Weakening, Weaker};
+use super::weaker::{Weakening, Weaker, WeakerSearches};
 use super::{Exhaustive, Searched};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::peers::{Lost, Peers};
-use crate::strategy::work::Rival;
 
 /// A breadth-first search with options beyond its [`Settings`].
 ///
@@ -83,10 +82,12 @@ impl<'s> BreadthFirst<'s> {
         self.configured(starts, |search| {
             let starts = &State::with_crashes_in_init(starts, search.settings);
             let options = Weaker { weakenings: &[weakening], ..Weaker::default() };
-            let mut ladder = Ladder::new(starts, search.settings, options, false);
-            ladder.descend();
-            finish(&mut ladder);
-            ladder.proof.map(|proof| proof.searched)
+            let mut weaker = WeakerSearches::new(starts, search.settings, options, false);
+            weaker.start_next();
+            while weaker.alternatives().next().is_some() {
+                weaker.advance(0);
+            }
+            weaker.proof.map(|proof| proof.searched)
         })
     }
 
@@ -96,7 +97,9 @@ impl<'s> BreadthFirst<'s> {
         self.configured(starts, |search| {
             let mut partial_order = PartialOrder::new(starts, search.settings, true);
             partial_order.start();
-            finish(&mut partial_order);
+            while partial_order.alternative().is_some() {
+                partial_order.advance();
+            }
             partial_order.take_result()
         })
     }
@@ -108,17 +111,10 @@ impl<'s> BreadthFirst<'s> {
             settings,
             reduce,
             reduces_late: false,
-            is_auto: false,
+            has_alternatives: false,
             stops_early: false,
             weaker: Weaker::default(),
-            plain_states: None,
             max_handler_calls,
         })
-    }
-}
-
-fn finish(rival: &mut dyn Rival) {
-    while rival.prospect().is_some() {
-        rival.advance();
     }
 }

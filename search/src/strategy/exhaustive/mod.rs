@@ -2,14 +2,14 @@
 
 mod builder;
 mod coroutine;
+mod coverage_facts;
 mod partial_order;
 mod pauses;
 mod plain;
 pub(crate) mod plan;
-mod rung;
-mod sightings;
 mod suspects;
 pub(crate) mod weaker;
+mod weaker_search;
 
 use std::fmt;
 use std::time::Instant;
@@ -34,10 +34,10 @@ use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine, overtime};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
-use crate::strategy::exhaustive::weaker::{Ladder, Waste, Weakening, Weaker};
+use crate::strategy::exhaustive::weaker::{Waste, Weakening, Weaker, WeakerSearches};
 use crate::strategy::missed;
 use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, STATES_PER_TUPLE, Stop};
-use crate::strategy::work::{LOSSY_STEP, Pause, Paused, Work};
+use crate::strategy::work::{Alternative, Alternatives, LOSSY_STEP, Method, Pause, Paused, Work};
 
 /// The reason why a reduced search on queues goes without symmetry.
 const NO_SYMMETRY: &str =
@@ -48,15 +48,13 @@ const NO_SYMMETRY: &str =
 pub(crate) struct Exhaustive<'c> {
     pub(crate) settings: &'c Config,
     pub(crate) reduce: bool,
-    /// Whether a requested reduction waits until it [pays](STATES_PER_TUPLE).
+    /// Whether a requested reduction waits until it [pays](STATES_PER_TUPLE). With alternatives, it also begins at the limit on states.
     pub(crate) reduces_late: bool,
-    /// Whether it is the long search of `auto`, which has rivals, and gives up on endless queues.
-    pub(crate) is_auto: bool,
+    /// Whether it is the long search of `auto`, which has [`Alternatives`], and gives up on endless queues.
+    pub(crate) has_alternatives: bool,
     /// Whether `auto` follows, so that it may leave endless queues to a reduced search.
     pub(crate) stops_early: bool,
     pub(crate) weaker: Weaker<'c>,
-    /// A higher limit on states while it is not reduced.
-    pub(crate) plain_states: Option<u64>,
     pub(crate) max_handler_calls: u64,
 }
 
@@ -70,11 +68,11 @@ enum Interruption {
 }
 
 /// The parts of a search that outlast a change of its plan.
-struct Course<'c> {
+struct RestartState<'c> {
     plan: Plan,
     /// The failure of an earlier attempt.
     known: Option<Results>,
-    ladder: Ladder<'c>,
+    weaker: WeakerSearches<'c>,
     partial_order: PartialOrder<'c>,
     /// Whether it should find out if it [covers lazy clients](Remarks::covers_lazy).
     examines_pauses: bool,
@@ -108,8 +106,8 @@ pub(crate) struct Remarks {
     pub(crate) would_reduce: bool,
     /// The same on weaker links.
     pub(crate) would_weaken: bool,
-    /// The same for the partial-order reduction.
-    pub(crate) would_use_persistent_sets: bool,
+    /// If it is the long search of `auto` and has reached a limit, a sentence for each reduction that something has turned off.
+    pub(crate) unreduced: Vec<String>,
     /// Whether it has expanded only persistent sets.
     pub(crate) has_persistent_sets: bool,
     /// The links on which it was exhausted, if they are weaker than the system's.
@@ -219,36 +217,33 @@ impl Exhaustive<'_> {
         let starts = &State::with_crashes_in_init(starts, self.settings);
         let begun = Instant::now();
         let examines_pauses = self.reduce && files.is_none() && peers.is_alone();
-        let mut course = Course {
+        let mut restart = RestartState {
             plan,
             known: None,
-            ladder: Ladder::new(starts, self.settings, self.weaker, examines_pauses),
-            partial_order: PartialOrder::new(starts, self.settings, self.is_auto),
+            weaker: WeakerSearches::new(starts, self.settings, self.weaker, examines_pauses),
+            partial_order: PartialOrder::new(starts, self.settings, self.has_alternatives),
             examines_pauses,
         };
         loop {
-            let is_lossy = course.plan.mode == Mode::Reduced && starts[0].links().consume();
-            let symmetry = self.settings.symmetry && course.plan.difference.is_none() && !is_lossy;
-            let plain_states = self.plain_states.filter(|_| course.plan.mode != Mode::Reduced);
-            let max_states = plain_states.or(self.settings.max_states);
-            let settings =
-                self.settings.with(Settings { symmetry, max_states, ..Settings::clone(self.settings) });
+            let is_lossy = restart.plan.mode == Mode::Reduced && starts[0].links().consume();
+            let symmetry = self.settings.symmetry && restart.plan.difference.is_none() && !is_lossy;
+            let settings = self.settings.with(Settings { symmetry, ..Settings::clone(self.settings) });
             let mut engine = match Engine::new(starts, &settings) {
                 Ok(engine) => engine,
                 Err(results) => return Ok(Searched::of(*results)),
             };
             (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
-            let searched = if course.plan.mode == Mode::Reduced {
-                self.reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
+            let searched = if restart.plan.mode == Mode::Reduced {
+                self.reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut restart, pause)?
             } else {
-                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
+                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut restart, pause)?
             };
             if let Some(mut searched) = searched {
-                if let Some(decided) = course.result_of_rival(&searched.results.verdict, pause) {
+                if let Some(decided) = restart.result_of_alternative(&searched.results.verdict, pause) {
                     return Ok(decided);
                 }
 
-                let Course { plan, known, .. } = course;
+                let RestartState { plan, known, .. } = restart;
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
                 // A limit that is reached in a pause cancels the search.
                 let is_paused = *verdict == Verdict::Canceled && !self.settings.cancel.is_canceled();
@@ -266,7 +261,7 @@ impl Exhaustive<'_> {
                 return Ok(searched);
             }
             if let Some(files) = &mut files {
-                files.begin_again(course.plan.clone())?;
+                files.begin_again(restart.plan.clone())?;
             }
         }
     }
@@ -276,14 +271,14 @@ impl Exhaustive<'_> {
         self,
         mut bfs: Bfs<'_>,
         starts: &[State],
-        course: &mut Course<'_>,
+        restart: &mut RestartState<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
-        bfs.engine.until_reducible = course.plan.mode == Mode::UntilReducible;
+        bfs.engine.until_reducible = restart.plan.mode == Mode::UntilReducible;
         bfs.engine.space.subsume_zones();
         let position = bfs.resume(starts)?;
         let may_lose = bfs.engine.space.links.may_lose();
-        let may_reduce = self.reduce && course.plan.mode == Mode::Plain && may_lose;
+        let may_reduce = self.reduce && restart.plan.mode == Mode::Plain && may_lose;
 
         let mut next_look = FIRST_LOOK;
         let mut work = 0;
@@ -292,11 +287,11 @@ impl Exhaustive<'_> {
         let mut ending = bfs.run_from(position, starts, &mut |bfs| {
             if bfs.states >= next_look {
                 next_look = bfs.states * 2;
-                reason = self.look(bfs, starts, may_reduce, &mut course.ladder, &mut pile);
+                reason = self.look(bfs, starts, may_reduce, &mut restart.weaker, &mut pile);
             }
-            course.partial_order.observe(bfs);
+            restart.partial_order.observe(bfs);
             let before = std::mem::replace(&mut work, bfs.work());
-            course.pause(&bfs.engine, work - before, pause) && reason.is_none()
+            restart.pause(&bfs.engine, work - before, pause) && reason.is_none()
         })?;
         if let Ending::Verdict(verdict @ Verdict::Canceled, _) = &mut ending
             && let Some(Interruption::Spent(budget)) = reason
@@ -304,13 +299,18 @@ impl Exhaustive<'_> {
             *verdict = Verdict::BudgetSpent(budget);
         }
 
-        let Course { plan, known, ladder, .. } = course;
+        let RestartState { plan, known, weaker, .. } = restart;
         if matches!(ending, Ending::Verdict(..)) {
-            ladder.observe(&bfs.engine);
+            weaker.observe(&bfs.engine);
         }
 
         // A finding of the last round stands.
-        let pays = reason == Some(Interruption::Reduce) && matches!(ending, Ending::Verdict(..));
+        let is_last_resort = may_reduce
+            && self.has_alternatives
+            && matches!(ending, Ending::Verdict(Verdict::BudgetSpent(Budget::States), _))
+            && reduce::would_apply(&bfs.engine, starts);
+        let pays =
+            is_last_resort || reason == Some(Interruption::Reduce) && matches!(ending, Ending::Verdict(..));
         if plan.drops_symmetry(&bfs.engine.space) {
             remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
@@ -340,15 +340,20 @@ impl Exhaustive<'_> {
         let is_small = self.reduces_late && bfs.states < FIRST_LOOK;
         let covers_lazy = may_lose
             && !is_small
-            && course.examines_pauses
+            && restart.examines_pauses
             && self.settings.capacity.is_none()
             && covers_lazy(&results, &mut bfs.engine, starts);
+
+        let mut unreduced = Vec::new();
+        if self.has_alternatives && is_too_large(&results) {
+            unreduced = why_unreduced(&bfs.engine, starts, &restart.plan.mode);
+        }
 
         let searched = plain::report(bfs, results, starts);
         let remarks = Remarks {
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
-            would_use_persistent_sets: is_cut && partial_order::obstacle(starts, self.settings).is_none(),
+            unreduced,
             covers_lazy,
             ..searched.remarks
         };
@@ -361,34 +366,34 @@ impl Exhaustive<'_> {
         bfs: &Bfs<'_>,
         starts: &[State],
         may_reduce: bool,
-        ladder: &mut Ladder<'_>,
+        weaker: &mut WeakerSearches<'_>,
         pile: &mut Pile,
     ) -> Option<Interruption> {
         let space = &bfs.engine.space;
-        let fills_memory = (self.is_auto || self.stops_early) && pile.grows_endlessly(space);
-        let would_apply = (may_reduce || ladder.is_active() || self.stops_early)
+        let fills_memory = (self.has_alternatives || self.stops_early) && pile.grows_endlessly(space);
+        let would_apply = (may_reduce || weaker.is_active() || self.stops_early)
             && reduce::would_apply(&bfs.engine, starts);
 
-        if would_apply && (may_reduce || ladder.is_active()) {
+        if would_apply && (may_reduce || weaker.is_active()) {
             let states_per_tuple = reduce::states_per_tuple(bfs);
-            ladder.waste =
+            weaker.waste =
                 Waste { states_per_tuple, is_endless: pile.is_endless(space), step: bfs.step_work() };
             if states_per_tuple >= STATES_PER_TUPLE && may_reduce {
                 return Some(Interruption::Reduce);
             }
-            if states_per_tuple >= STATES_PER_TUPLE && ladder.waits() {
-                ladder.descend();
+            if states_per_tuple >= STATES_PER_TUPLE && weaker.waits() {
+                weaker.start_next();
             }
         }
 
-        let has_fallback = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
+        let leaves_it_to_auto = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
         // A prune or an assumption may bound the queues.
         let has_cut = bfs.engine.pruned.iter().any(|states| *states > 0);
         let is_large = bfs.states >= ENDLESS_STATES || fills_memory;
-        if has_fallback && !has_cut && is_large && pile.is_endless(space) {
+        if leaves_it_to_auto && !has_cut && is_large && pile.is_endless(space) {
             return Some(Interruption::Spent(Budget::States));
         }
-        (self.is_auto && fills_memory).then_some(Interruption::Spent(Budget::Memory))
+        (self.has_alternatives && fills_memory).then_some(Interruption::Spent(Budget::Memory))
     }
 
     /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
@@ -396,7 +401,7 @@ impl Exhaustive<'_> {
         self,
         mut search: Reduced<'_>,
         starts: &[State],
-        course: &mut Course<'_>,
+        restart: &mut RestartState<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
         let stop = loop {
@@ -410,16 +415,16 @@ impl Exhaustive<'_> {
             }
 
             let states_per_tuple = search.states_per_tuple();
-            course.ladder.waste = Waste { states_per_tuple, is_endless: false, step: LOSSY_STEP };
-            if course.ladder.waits() && search.is_redundant() {
-                course.ladder.descend();
+            restart.weaker.waste = Waste { states_per_tuple, is_endless: false, step: LOSSY_STEP };
+            if restart.weaker.waits() && search.is_redundant() {
+                restart.weaker.start_next();
             }
-            if !course.pause(&search.engine, search.work() - before, pause) {
+            if !restart.pause(&search.engine, search.work() - before, pause) {
                 break Verdict::Canceled.into();
             }
         };
 
-        let Course { plan, known, ladder, .. } = course;
+        let RestartState { plan, known, weaker, .. } = restart;
         let ending = match stop {
             Stop::Failed(failure) => return Err(failure),
             stop if plan.drops_symmetry(&search.engine.space) => {
@@ -435,31 +440,58 @@ impl Exhaustive<'_> {
             Stop::Ended(ending) => ending,
         };
         if matches!(ending, Ending::Verdict(..)) {
-            ladder.observe(&search.engine);
+            weaker.observe(&search.engine);
         }
-        finish(search, ending, starts, course.examines_pauses).map(Some)
+        finish(search, ending, starts, restart.examines_pauses).map(Some)
     }
 }
 
-impl Course<'_> {
+impl RestartState<'_> {
     /// Lets others run after a round of this much work. Returns whether the search should continue.
     fn pause(&mut self, engine: &Engine<'_>, work: Work, pause: Pause<'_>) -> bool {
-        pause(Paused { work, rivals: [&mut self.partial_order, &mut self.ladder], is_over: false })
+        pause(Paused { work, alternatives: self, is_over: false })
             && !self.partial_order.has_result()
-            && self.ladder.needs_real_search(engine, work)
+            && self.weaker.needs_real_search(engine, work)
     }
 
-    /// Returns the result of a rival, if the search itself has ended undecided.
-    fn result_of_rival(&mut self, own: &Verdict, pause: Pause<'_>) -> Option<Searched> {
+    /// Returns the result of an alternative, if the search itself has ended undecided.
+    fn result_of_alternative(&mut self, own: &Verdict, pause: Pause<'_>) -> Option<Searched> {
         if self.known.is_some() || !matches!(own, Verdict::BudgetSpent(_) | Verdict::Canceled) {
             return None;
         }
 
-        let is_decided = self.partial_order.has_result() || self.ladder.proof.is_some();
+        let is_decided = self.partial_order.has_result() || self.weaker.proof.is_some();
         if !is_decided && matches!(own, Verdict::BudgetSpent(Budget::States | Budget::Memory)) {
-            pause(Paused { work: 0, rivals: [&mut self.partial_order, &mut self.ladder], is_over: true });
+            pause(Paused { work: 0, alternatives: self, is_over: true });
         }
-        self.partial_order.take_result().or_else(|| self.ladder.take_proof())
+        self.partial_order.take_result().or_else(|| self.weaker.take_proof())
+    }
+}
+
+/// Returns a sentence for each reduction that the links allow, and that a property or an option has turned off.
+fn why_unreduced(engine: &Engine<'_>, starts: &[State], mode: &Mode) -> Vec<String> {
+    let of_order =
+        partial_order::obstacle(starts, engine.settings).filter(|_| !engine.space.links.may_lose());
+    let of_dominance = match mode {
+        Mode::Unreduced(reason) => Some(reason.clone()),
+        _ => reduce::obstacle_so_far(engine, starts),
+    };
+
+    let of_order = of_order.map(|reason| format!("the partial-order reduction is off: {reason}"));
+    let of_dominance = of_dominance.map(|reason| format!("the dominance reduction is off: {reason}"));
+    of_order.into_iter().chain(of_dominance).collect()
+}
+
+impl Alternatives for RestartState<'_> {
+    fn list(&self) -> Vec<Alternative> {
+        self.partial_order.alternative().into_iter().chain(self.weaker.alternatives()).collect()
+    }
+
+    fn advance(&mut self, alternative: Alternative) -> Work {
+        match alternative.method {
+            Method::PersistentSets => self.partial_order.advance(),
+            Method::WeakerLinks => self.weaker.advance(alternative.place),
+        }
     }
 }
 
@@ -565,10 +597,9 @@ mod tests {
             settings: &Config::new(&settings, &starts, &[]),
             reduce: false,
             reduces_late: false,
-            is_auto: false,
+            has_alternatives: false,
             stops_early: false,
             weaker: Weaker::default(),
-            plain_states: None,
             max_handler_calls: u64::MAX,
         };
         let results = search.run(&starts, &mut |_| !HAS_FAILED.load(Relaxed)).results;

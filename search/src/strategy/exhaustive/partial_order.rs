@@ -21,7 +21,7 @@ use crate::strategy::bfs::persistent::{PersistentSets, PossibleSends};
 use crate::strategy::bfs::{Bfs, Position};
 use crate::strategy::engine::{self, Ending, Engine, Found, overtime};
 use crate::strategy::reduce::FIRST_LOOK;
-use crate::strategy::work::{PAIR, Prospect, Rival, Work};
+use crate::strategy::work::{Alternative, Method, PAIR, Work};
 
 /// The least factor by which a pass must have fewer states than the plain search, up to the same depth, to gain time.
 const GAIN_MIN: u64 = 4;
@@ -165,14 +165,20 @@ impl<'s> PartialOrder<'s> {
         let reduced: u64 = self.report.levels[..depth].iter().sum();
         plain >= reduced * GAIN_MIN.max(self.report.passes) && self.report.pending <= self.plain_work
     }
-}
 
-impl Rival for PartialOrder<'_> {
-    fn prospect(&self) -> Option<Prospect> {
-        self.search.as_ref().map(|_| if self.gains() { Prospect::Gains } else { Prospect::Doubtful })
+    /// Returns it while it has something to do.
+    pub(super) fn alternative(&self) -> Option<Alternative> {
+        self.search.as_ref().map(|_| Alternative {
+            method: Method::PersistentSets,
+            place: 0,
+            is_promising: self.gains(),
+            states_per_tuple: 1,
+            work: self.report.work,
+        })
     }
 
-    fn advance(&mut self) -> Work {
+    /// Runs for a short while, and returns that work.
+    pub(super) fn advance(&mut self) -> Work {
         // A turn that does not hang is a small part of the time so far.
         let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
         let begun = Instant::now();

@@ -8,14 +8,14 @@ use std::time::Instant;
 
 use framework::testing::Links;
 
-use super::rung::{Proof, Round, Rung};
-use super::sightings::{self, Sighting, Sightings};
+use super::coverage_facts::{self, CoverageFact, CoverageFacts};
+use super::weaker_search::{Proof, Round, WeakerSearch};
 use super::{NO_SYMMETRY, Searched};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::strategy::engine::{Engine, overtime};
 use crate::strategy::reduce::{self, LinkKinds};
-use crate::strategy::work::{Prospect, Rival, Work};
+use crate::strategy::work::{Alternative, Method, Work};
 
 /// The work that a step on weaker links is taken to cost, with its comparisons and the further tuples that those links reach.
 const WEAKER_STEP: Work = 40;
@@ -23,7 +23,7 @@ const WEAKER_STEP: Work = 40;
 /// The memory limit is this many times the memory of all weaker searches.
 const MEMORY_SHARE: u64 = 3;
 
-/// The work for which the real search continues after a proof, about a second, unless it confirms the proof's [sightings] sooner.
+/// The work for which the real search continues after a proof, about a second, unless it confirms the proof's [coverage](coverage_facts) sooner.
 const CONFIRMATION_WORK: Work = 10_000_000;
 
 /// The options of the searches on weaker links.
@@ -75,7 +75,7 @@ impl Weakening {
 }
 
 /// The searches on weaker links. Together they get as many states as the one on the real links.
-pub(super) struct Ladder<'s> {
+pub(super) struct WeakerSearches<'s> {
     pub(super) starts: &'s [State],
     pub(super) settings: &'s Config,
     pub(super) begun: Instant,
@@ -84,12 +84,12 @@ pub(super) struct Ladder<'s> {
     /// From the weakest links to the strongest.
     untried: Vec<Weakening>,
     /// From the strongest links to the weakest.
-    running: Vec<Rung>,
+    running: Vec<WeakerSearch>,
     options: Weaker<'s>,
     pub(super) proof: Option<Box<Proof>>,
-    /// The sightings on the real links.
-    real: Sightings,
-    /// The work of the real search since the proof, and the amount at which its sightings are read again.
+    /// The facts on the real links.
+    real: CoverageFacts,
+    /// The work of the real search since the proof, and the amount at which its facts are read again.
     work_after_proof: Work,
     next_look: Work,
     pub(super) waste: Waste,
@@ -105,7 +105,7 @@ pub(super) struct Waste {
     pub(super) step: Work,
 }
 
-impl<'s> Ladder<'s> {
+impl<'s> WeakerSearches<'s> {
     /// Prepares those of some weakenings that make a difference.
     pub(super) fn new(
         starts: &'s [State],
@@ -130,7 +130,7 @@ impl<'s> Ladder<'s> {
             running: Vec::new(),
             options,
             proof: None,
-            real: Sightings::new(),
+            real: CoverageFacts::new(),
             work_after_proof: 0,
             next_look: 0,
             waste: Waste::default(),
@@ -148,12 +148,12 @@ impl<'s> Ladder<'s> {
     }
 
     /// Starts the search on the next weaker links.
-    pub(super) fn descend(&mut self) {
+    pub(super) fn start_next(&mut self) {
         let Some(weakening) = self.untried.pop() else { return };
         if let Some(announce) = self.options.announce {
             announce();
         }
-        self.running.extend(Rung::start(self, weakening));
+        self.running.extend(WeakerSearch::start(self, weakening));
     }
 
     /// Returns whether the real search should continue after a round of this much work.
@@ -169,17 +169,17 @@ impl<'s> Ladder<'s> {
             self.observe(real);
         }
 
-        let mut unconfirmed = self.proof.iter().flat_map(|proof| proof.sightings.difference(&self.real));
-        unconfirmed.any(|sighting| {
+        let mut unconfirmed = self.proof.iter().flat_map(|proof| proof.facts.difference(&self.real));
+        unconfirmed.any(|fact| {
             self.work_after_proof < CONFIRMATION_WORK
-                || self.options.is_strict && matches!(sighting, Sighting::InvariantApplies(_))
+                || self.options.is_strict && matches!(fact, CoverageFact::InvariantApplies(_))
         })
     }
 
-    /// Notes the sightings of a search on the real links, if a proof may need them.
+    /// Notes the facts of a search on the real links, if a proof may need them.
     pub(super) fn observe(&mut self, real: &Engine<'_>) {
         if self.proof.is_some() || !self.running.is_empty() {
-            self.real.extend(sightings::of(real, &self.starts[0]));
+            self.real.extend(coverage_facts::of(real, &self.starts[0]));
         }
     }
 
@@ -193,7 +193,7 @@ impl<'s> Ladder<'s> {
     }
 
     fn is_over_budget(&self) -> bool {
-        let sizes = || self.running.iter().map(|rung| rung.size);
+        let sizes = || self.running.iter().map(|search| search.size);
         let states: u64 = sizes().map(|size| size.states).sum();
         let bytes: u64 = sizes().map(|size| size.bytes).sum();
         self.settings.max_states.is_some_and(|max| states > max)
@@ -204,40 +204,36 @@ impl<'s> Ladder<'s> {
         self.running.truncate(place);
         self.untried.clear();
     }
-}
 
-impl Rival for Ladder<'_> {
-    fn prospect(&self) -> Option<Prospect> {
+    /// Returns the searches that run.
+    pub(super) fn alternatives(&self) -> impl Iterator<Item = Alternative> {
         let Waste { states_per_tuple, is_endless, step } = self.waste;
-        let least = self.running.iter().map(|rung| rung.size.states_per_tuple).min()?;
-        let gains = is_endless || states_per_tuple * step >= least.max(1) * WEAKER_STEP;
-        Some(if gains { Prospect::Gains } else { Prospect::Doubtful })
+        let least = self.running.iter().map(|search| search.size.states_per_tuple).min().unwrap_or(0);
+        let is_promising = is_endless || states_per_tuple * step >= least.max(1) * WEAKER_STEP;
+
+        self.running.iter().enumerate().map(move |(place, WeakerSearch { size, .. })| Alternative {
+            method: Method::WeakerLinks,
+            place,
+            is_promising,
+            states_per_tuple: size.states_per_tuple,
+            work: size.work,
+        })
     }
 
-    /// A tuple of the real links gains networks with the depth, so those that it has at its limit say little.
-    fn runs_alone(&self, _: Prospect) -> bool {
-        true
-    }
-
-    /// Runs one round of one search.
-    fn advance(&mut self) -> Work {
-        // The fewer states a search needs for a tuple, the more time it gets.
-        let weight = |rung: &Rung| rung.size.work * rung.size.states_per_tuple;
-        let next = (0..self.running.len()).min_by_key(|place| weight(&self.running[*place]));
-        let Some(place) = next else { return 0 };
-
+    /// Runs one round of one search, and returns that work.
+    pub(super) fn advance(&mut self, place: usize) -> Work {
         // A round that does not hang is a small part of the time so far.
         let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
-        let rung = &mut self.running[place];
-        let before = rung.size.work;
+        let search = &mut self.running[place];
+        let before = search.size.work;
         let begun = Instant::now();
-        let round = rung.advance(limit);
-        let work = rung.size.work - before;
+        let round = search.advance(limit);
+        let work = search.size.work - before;
 
         match round {
             Round::Continues if self.is_over_budget() => self.give_up_from(0),
-            Round::Continues if self.running.last().is_some_and(|rung| rung.size.is_redundant) => {
-                self.descend()
+            Round::Continues if self.running.last().is_some_and(|search| search.size.is_redundant) => {
+                self.start_next()
             }
             Round::Continues => {}
             Round::Proved(proof) => {
@@ -249,7 +245,7 @@ impl Rival for Ladder<'_> {
             Round::Crowded => {
                 self.running.remove(place);
                 if place == self.running.len() {
-                    self.descend();
+                    self.start_next();
                 }
             }
             // Still weaker links would end in the same way.

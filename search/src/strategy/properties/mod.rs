@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use framework::Address;
-use framework::sorted::SortedSet;
+use framework::sorted::SortedMap;
 use framework::testing::{Outcome, Parts, Predicate, ReadSet, Source, View};
 use serde::{Deserialize, Serialize};
 
@@ -123,10 +123,8 @@ pub(crate) struct Properties<'s> {
     idle: Mutex<Vec<Evaluator>>,
     /// Whether the search has met a predicate that is known to end the process. After that, no predicate is evaluated.
     over: AtomicBool,
-    /// The names of the predicates that have read the network, if a reduction needs to know.
-    pub(crate) network_readers: Option<Mutex<SortedSet<String>>>,
-    /// Whether any has.
-    pub(crate) has_read_network: AtomicBool,
+    /// For the name of each property, whether it has read the network.
+    network_readers: SortedMap<&'s str, AtomicBool>,
 }
 
 /// Whether a predicate holds, or its name and the message if it panicked.
@@ -170,6 +168,8 @@ impl<'s> Properties<'s> {
         let invariants = settings.invariants.iter().map(|p| matches!(p.parts(), Parts::Whole));
         let others = (0..count).zip(invariants.chain(std::iter::repeat(true)));
         let others = others.filter(|(_, other)| *other).map(|(number, _)| number).collect();
+        let predicates = settings.goals.iter().chain(&settings.prunes).chain(&settings.assumptions);
+        let names = settings.invariant_names().chain(predicates.map(Predicate::name));
         Self {
             settings,
             nodes,
@@ -180,8 +180,7 @@ impl<'s> Properties<'s> {
             reads: vec![None; count],
             idle: Mutex::new(Vec::new()),
             over: AtomicBool::new(false),
-            network_readers: None,
-            has_read_network: AtomicBool::new(false),
+            network_readers: names.map(|name| (name, AtomicBool::new(false))).collect(),
         }
     }
 
@@ -315,13 +314,20 @@ impl Properties<'_> {
         if !read.network() {
             return;
         }
-        // Threads that only read the flag share its cache line.
-        if !self.has_read_network.load(Ordering::Relaxed) {
-            self.has_read_network.store(true, Ordering::Relaxed);
+        // Threads that only read the flag share its cache line. The monitors of the space need not be among these properties.
+        if let Some(has_read) = self.network_readers.get(predicate)
+            && !has_read.load(Ordering::Relaxed)
+        {
+            has_read.store(true, Ordering::Relaxed);
         }
-        if let Some(readers) = &self.network_readers {
-            readers.lock().unwrap_or_else(PoisonError::into_inner).insert(predicate.to_owned());
-        }
+    }
+
+    /// Returns the least name of a property that has read the network.
+    pub(crate) fn network_reader(&self) -> Option<&str> {
+        self.network_readers
+            .iter()
+            .find(|(_, has_read)| has_read.load(Ordering::Relaxed))
+            .map(|(name, _)| *name)
     }
 
     /// Writes to `key` the locals of the nodes that some predicate may read.

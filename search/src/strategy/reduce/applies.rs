@@ -1,7 +1,5 @@
 //! Decides whether the reduction is sound for a search, and whether it pays.
 
-use std::sync::atomic::Ordering;
-
 use ahash::AHashSet;
 use framework::testing::{Predicate, guard};
 
@@ -46,15 +44,29 @@ pub(crate) fn may_weaken(start: &State) -> bool {
 /// Returns whether the reduction would have stayed on in all that a plain search has seen, and would have had states to drop. Reliable
 /// links have to be weakened for that.
 pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {
+    engine.space.is_reducible() && obstacle_so_far(engine, starts).is_none()
+}
+
+/// Returns the reason why the reduction would not have stayed on in all that a plain search has seen, on any links.
+pub(crate) fn obstacle_so_far(engine: &Engine<'_>, starts: &[State]) -> Option<String> {
     let Engine { settings, space, properties, .. } = engine;
-    let cuts_start = |prune: &Predicate| {
+    let cuts_start = |prune: &&Predicate| {
         starts.iter().any(|start| guard::catch(|| prune.check(&start.view()).is_ok()) != Ok(false))
     };
-    obstacle_on_any_links(starts, settings).is_none()
-        && space.is_reducible()
-        && space.messages.len() < effects::messages_max(space)
-        && !properties.has_read_network.load(Ordering::Relaxed)
-        && !settings.prunes.iter().any(cuts_start)
+
+    if let Some(reason) = obstacle_on_any_links(starts, settings) {
+        Some(reason.to_owned())
+    } else if let Some(name) = properties.network_reader() {
+        Some(format!("the predicate `{name}` reads the network"))
+    } else if space.messages.len() >= effects::messages_max(space) {
+        Some("the nodes send too many different messages".to_owned())
+    } else {
+        settings
+            .prunes
+            .iter()
+            .find(cuts_start)
+            .map(|it| format!("the prune `{}` holds at the start", it.name()))
+    }
 }
 
 /// Estimates the mean number of states of a tuple in a plain search in memory, rounded down.

@@ -30,15 +30,14 @@ mod speculation;
 mod stability;
 mod stop;
 
-use std::sync::{Mutex, PoisonError};
-
 use framework::order;
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
 pub(crate) use self::applies::{
-    FIRST_LOOK, STATES_PER_TUPLE, may_weaken, obstacle, obstacle_on_any_links, states_per_tuple, would_apply,
+    FIRST_LOOK, STATES_PER_TUPLE, may_weaken, obstacle, obstacle_on_any_links, obstacle_so_far,
+    states_per_tuple, would_apply,
 };
 use self::effects::{Effects, Input};
 use self::histories::Histories;
@@ -122,7 +121,6 @@ impl<'s> Reduced<'s> {
 
     fn alone(mut engine: Engine<'s>, kinds: Option<LinkKinds>) -> Self {
         (engine.commutation, engine.is_reduced) = (false, true);
-        engine.properties.network_readers = Some(Mutex::default());
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
         let visited =
             Visited { effects: Effects::new(&engine, kinds.as_ref()), shards, ..Visited::default() };
@@ -437,9 +435,7 @@ impl<'s> Reduced<'s> {
 
     /// Stops the search if a predicate has read the network, or at the most serious hit.
     fn judge(&mut self, mut hits: Vec<(Hit, Origin)>) -> Result<(), Stop> {
-        let readers = self.engine.properties.network_readers.as_mut();
-        let reader =
-            readers.and_then(|readers| readers.get_mut().unwrap_or_else(PoisonError::into_inner).pop_first());
+        let reader = self.engine.properties.network_reader().map(str::to_owned);
         if let Some(name) = self.peers.all(reader)?.into_iter().flatten().min() {
             return Err(Stop::Unsound(format!("the predicate `{name}` reads the network")));
         }

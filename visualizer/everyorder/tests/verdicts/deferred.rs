@@ -109,6 +109,8 @@ fn a_check_that_decides_none_of_its_properties_does_not_pass() {
     let pruned = Check::new(chatty(1, 3).eventually_always(below(4))).prune(below(2).not());
     let healing = Healing::new("equal").until(|view, _| equal().check(view));
     let unhealed = Check::new(copies(2).guidance(Guidance::default().with_healing(healing)));
+    assert_eq!(unhealed.clone().run().conclusion(), Conclusion::Failed, "without options, `auto` continues");
+    let unhealed = unhealed.strategy(everyorder::Strategy::Bfs, 0);
 
     for check in
         [too_large.clone().auto(), too_large.reduce(), pruned.clone(), pruned.accept_bound(), unhealed]

@@ -246,6 +246,27 @@ fn walks_that_reach_nothing_new_leave_most_of_the_budget() {
 }
 
 #[test]
+fn walks_do_not_spend_the_default_budget_of_the_proof() {
+    // It has 25,600 states.
+    let check = Check::new(chatty(8, 99).invariant(unreduced("below", below(100)))).auto();
+    check.clone().default_states(25_600).assert_ok();
+
+    let report = check.default_states(25_000).run().to_string();
+    assert!(
+        report.contains("the dominance reduction is off: the predicate `below` reads the network"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_plain_search_that_reaches_its_limit_is_followed_by_the_reduction() {
+    // Two states for each tuple are too few to begin it sooner.
+    let check = Check::new(chatty(1, 2_999).invariant(below(3_000))).default_states(4_000);
+    check.clone().auto().assert_ok();
+    check.assert_ok();
+}
+
+#[test]
 fn a_turn_that_ignores_a_panic_establishes_nothing() {
     let idler = Idler { idle: Chatty { numbers: 0, count: 0, top: 0 }, commands: 0, is_done: false };
     let model = Model::new().client(Address::client(1), idler, Workload::commands([(), ()]));
@@ -306,7 +327,7 @@ fn an_accepted_default_limit_hides_no_goal() {
     // The limit ends the search before the goal, and a check of deadlock turns the reduction off.
     let model = chatty(40, 7).goal(below(7).not()).ends_when(Predicate::always());
     let report = short(model).deadlock().accept_bound().run();
-    assert!(report.to_string().starts_with("passed within its bound"), "{report}");
+    assert!(report.is_ok() && report.to_string().contains("reached: `¬(below)`"), "{report}");
 }
 
 #[test]

@@ -243,12 +243,19 @@ fn a_checkpoint_is_refused_if_an_edited_prune_cuts_its_loops() {
 }
 
 #[test]
-fn auto_gives_up_on_an_endless_queue() {
-    let in_order = Predicate::for_each("no gap", |_, sink: &Sink| (!sink.has_gap).into());
-    let model = flow(1, &Source { last: 2, period: Some(1), ticks: 0 }).invariant(in_order);
-    let report = Check::new(model).links(Links::ReliableFifo).auto().max_states(200_000).verbose().run();
+fn auto_gives_up_on_an_endless_queue_that_no_reduction_avoids() {
+    let run = |invariant| {
+        let model = flow(1, &Source { last: 2, period: Some(1), ticks: 0 }).invariant(invariant);
+        Check::new(model).links(Links::ReliableFifo).auto().max_states(200_000).verbose().run()
+    };
+    assert!(run(Predicate::for_each("no gap", |_, sink: &Sink| (!sink.has_gap).into())).is_ok());
 
+    let report = run(Predicate::holds("no gap", |view| view.nodes::<Sink>().all(|(_, sink)| !sink.has_gap)));
     let text = report.to_string();
+    assert!(
+        text.contains("the partial-order reduction is off: the invariant `no gap` is not written"),
+        "{text}"
+    );
     assert!(text.contains("next: to get a proof for bounded queues, use `.capacity(2)`"), "{text}");
     assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
 }

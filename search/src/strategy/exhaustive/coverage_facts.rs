@@ -1,7 +1,7 @@
 //! The facts of a report's coverage that weaker links could change.
 //!
 //! A proof on weaker links has seen all that can happen on the real ones, and perhaps more. The search on the real links has seen only
-//! what does happen, and perhaps less. Once it has every sighting of the proof, the coverage is therefore exact.
+//! what does happen, and perhaps less. Once it has every fact of the proof, the coverage is therefore exact.
 
 use framework::sorted::SortedSet;
 
@@ -13,7 +13,7 @@ use crate::strategy::engine::{Engine, reported};
 
 /// Something that has happened in a search. Invariants, actions and prunes are numbered.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Sighting {
+pub(super) enum CoverageFact {
     InvariantApplies(usize),
     ActionHappens(usize),
     BudgetCuts(usize),
@@ -22,27 +22,27 @@ pub(super) enum Sighting {
     IgnoredField(String),
 }
 
-pub(super) type Sightings = SortedSet<Sighting>;
+pub(super) type CoverageFacts = SortedSet<CoverageFact>;
 
-/// Returns the sightings of a search so far.
-pub(super) fn of(engine: &Engine<'_>, start: &State) -> Sightings {
+/// Returns the facts of a search so far.
+pub(super) fn of(engine: &Engine<'_>, start: &State) -> CoverageFacts {
     let Engine { settings, space, properties, pruned, starts, .. } = engine;
-    let mut all = Sightings::new();
+    let mut all = CoverageFacts::new();
 
     let applies = |number: &usize| !properties.is_vacuous(*number, space, &starts[0]);
-    all.extend((0..settings.invariants.len()).filter(applies).map(Sighting::InvariantApplies));
-    all.extend((0..pruned.len()).filter(|number| pruned[*number] > 0).map(Sighting::PruneCuts));
+    all.extend((0..settings.invariants.len()).filter(applies).map(CoverageFact::InvariantApplies));
+    all.extend((0..pruned.len()).filter(|number| pruned[*number] > 0).map(CoverageFact::PruneCuts));
 
     for (number, action) in ActionUse::of_tables(start, space).iter().enumerate() {
-        all.extend(action.has_happened.then_some(Sighting::ActionHappens(number)));
-        all.extend(action.is_cut.then_some(Sighting::BudgetCuts(number)));
+        all.extend(action.has_happened.then_some(CoverageFact::ActionHappens(number)));
+        all.extend(action.is_cut.then_some(CoverageFact::BudgetCuts(number)));
     }
 
     let coverage = reported(settings, || Coverage {
         ignored_fields: space.unserialized(start).list(),
         ..Tally::of(space).coverage(start)
     });
-    all.extend(coverage.unknown_receivers.into_iter().map(Sighting::UnknownReceiver));
-    all.extend(coverage.ignored_fields.into_iter().map(Sighting::IgnoredField));
+    all.extend(coverage.unknown_receivers.into_iter().map(CoverageFact::UnknownReceiver));
+    all.extend(coverage.ignored_fields.into_iter().map(CoverageFact::IgnoredField));
     all
 }

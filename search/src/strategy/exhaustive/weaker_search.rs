@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::Searched;
 use super::coroutine::Coroutine;
-use super::sightings::{self, Sighting, Sightings};
-use super::weaker::{Ladder, Weakening};
+use super::coverage_facts::{self, CoverageFact, CoverageFacts};
+use super::weaker::{Weakening, WeakerSearches};
 use crate::results::Verdict;
 use crate::settings::Settings;
 use crate::storage::failure::IN_MEMORY;
@@ -26,21 +26,21 @@ pub(super) enum Round {
 /// A proof on weaker links.
 pub(super) struct Proof {
     pub(super) searched: Searched,
-    pub(super) sightings: Sightings,
+    pub(super) facts: CoverageFacts,
 }
 
 impl Proof {
     /// Returns its report, without the credit for anything that the real links have not shown. Its reservations stay.
-    pub(super) fn restricted_to(self, real: &Sightings, settings: &Settings) -> Searched {
-        let Self { mut searched, sightings } = self;
-        for sighting in sightings.difference(real) {
-            match *sighting {
-                Sighting::InvariantApplies(number) => {
+    pub(super) fn restricted_to(self, real: &CoverageFacts, settings: &Settings) -> Searched {
+        let Self { mut searched, facts } = self;
+        for fact in facts.difference(real) {
+            match *fact {
+                CoverageFact::InvariantApplies(number) => {
                     let name = settings.invariants[number].name().to_owned();
                     searched.results.coverage.vacuous_invariants.push(name.clone());
                     searched.remarks.unconfirmed.push(name);
                 }
-                Sighting::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
+                CoverageFact::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
                 _ => {}
             }
         }
@@ -73,17 +73,17 @@ impl Size {
 }
 
 /// The handle of a search. Dropping it ends the search.
-pub(super) struct Rung {
+pub(super) struct WeakerSearch {
     pub(super) size: Size,
     search: Coroutine<(Round, Size)>,
 }
 
-impl Rung {
+impl WeakerSearch {
     /// Returns `None` if the system has no thread for it.
-    pub(super) fn start(ladder: &Ladder<'_>, weakening: Weakening) -> Option<Self> {
-        let starts = ladder.starts.to_vec();
-        let settings = ladder.settings.with(Settings { symmetry: false, ..Settings::clone(ladder.settings) });
-        let Ladder { begun, examines_pauses, .. } = *ladder;
+    pub(super) fn start(weaker: &WeakerSearches<'_>, weakening: Weakening) -> Option<Self> {
+        let starts = weaker.starts.to_vec();
+        let settings = weaker.settings.with(Settings { symmetry: false, ..Settings::clone(weaker.settings) });
+        let WeakerSearches { begun, examines_pauses, .. } = *weaker;
 
         let search = Coroutine::start("weaker-links", move |report| {
             let Ok(mut engine) = Engine::new(&starts, &settings) else { return };
@@ -103,11 +103,11 @@ impl Rung {
             let last = match stop {
                 Stop::Ended(ending @ Ending::Verdict(Verdict::Exhausted, _)) => {
                     search.engine.properties.settle();
-                    let sightings = sightings::of(&search.engine, &starts[0]);
+                    let facts = coverage_facts::of(&search.engine, &starts[0]);
                     let mut searched =
                         super::finish(search, ending, &starts, examines_pauses).expect(IN_MEMORY);
                     searched.remarks.weakening = Some(weakening);
-                    Round::Proved(Box::new(Proof { searched, sightings }))
+                    Round::Proved(Box::new(Proof { searched, facts }))
                 }
                 Stop::Crowded(_) => Round::Crowded,
                 _ => Round::Failed,
