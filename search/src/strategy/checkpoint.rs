@@ -8,7 +8,7 @@
 //! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
 //! Since version 3, the hash of the steps covers shared budgets and the steps of monitors. Since version 4, the progress of a plain
 //! search ends with a hash of the pruned states. Since version 5, a reduced search knows only the own events that some state has enabled.
-//! Since version 6, links that consume messages have symmetry.
+//! Since version 6, links that consume messages have symmetry. Since version 7, a plain search finds its representatives by sorting.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -33,7 +33,7 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 6;
+const VERSION: u32 = 7;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -153,6 +153,10 @@ impl Files {
             last,
         };
 
+        // Its states are stored by their representatives, so such a search has to keep them, and its version with them.
+        if settings.symmetry && files.last.as_ref().is_some_and(|last| last.version < 7) {
+            files.identity.version = 6;
+        }
         let lacks_symmetry =
             files.last.as_ref().is_some_and(|last| last.version < 6) && starts[0].links().consume();
         if settings.symmetry && lacks_symmetry {
@@ -167,6 +171,11 @@ impl Files {
             files.write(None, 0, &())?;
         }
         Ok(files)
+    }
+
+    /// Returns whether a search with symmetry may find its representatives by sorting.
+    pub(crate) fn allows_sorting(&self) -> bool {
+        self.identity.version >= 7
     }
 
     /// Empties the files, so that the search can begin again with another plan.

@@ -86,7 +86,7 @@ impl Input {
 
 impl Network {
     pub(super) fn draw(shape: Shape, dice: &mut Dice) -> Self {
-        let nodes = if shape.is_sparse() { dice.pick(&[3, 4, 4, 5]) } else { dice.pick(&[2, 3]) };
+        let nodes = if shape.is_sparse() { dice.pick(&[3, 4, 4, 5]) } else { dice.pick(&[2, 3, 3, 4]) };
         Self { seed: dice.roll(), nodes, shape }
     }
 

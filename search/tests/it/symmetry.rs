@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use framework::testing::{Event, Outcome, Predicate, System, View};
+use framework::testing::{Event, Links, Outcome, Predicate, System, View};
 use framework::{Address, Context, Durable, Node};
 use search::{Faults, Results, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
@@ -475,4 +475,51 @@ fn a_reduced_search_checks_the_same_nodes() {
         }
     }
     assert!(symmetric > 15 && traces > 15, "{symmetric} {traces}");
+}
+
+/// Greets some neighbors, and remembers the first whom it hears.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Greeter {
+    neighbors: BTreeSet<Address>,
+    first: Option<Address>,
+}
+
+impl Node for Greeter {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        self.neighbors.iter().for_each(|neighbor| ctx.send(*neighbor, ()));
+    }
+
+    fn on_message(&mut self, from: Address, (): (), _: &mut Context<(), ()>) {
+        self.first.get_or_insert(from);
+    }
+}
+
+/// A ring has no permutation that exchanges only two servers, and the two sides of a bipartite graph have different ones.
+#[test]
+fn sorting_finds_one_state_of_each_orbit_in_any_group() {
+    let ring = |a: u16, b: u16| matches!(a.abs_diff(b), 1 | 4);
+    let bipartite = |a: u16, b: u16| (a <= 2) != (b <= 2);
+    for (are_neighbors, permutations) in [(ring as fn(u16, u16) -> bool, 10), (bipartite, 12)] {
+        for links in [Links::Duplicating, Links::ReliableFifo] {
+            let mut system = System::new();
+            system.set_links(links);
+            for own in 1..=5 {
+                let neighbors =
+                    (1..=5).filter(|other| are_neighbors(own, *other)).map(Address::server).collect();
+                system.add(Address::server(own), Greeter { neighbors, first: None }).unwrap();
+            }
+
+            let start = State::initial(&system).unwrap();
+            let plain = search::bfs(&start, &Settings::default()).stats;
+            let mut settings = Settings::default();
+            settings.symmetry = true;
+            let symmetric = search::bfs(&start, &settings).stats;
+
+            assert_eq!(symmetric.represented, plain.levels, "{links}");
+            assert!(symmetric.states * permutations < plain.states * 2, "{links}: {symmetric:?}");
+        }
+    }
 }

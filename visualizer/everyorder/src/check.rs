@@ -325,7 +325,7 @@ impl Check {
         self.strategy(Strategy::Auto, seed)
     }
 
-    /// Keeps [`auto`](Self::auto), and the second phase of a default check, to the model's own links. Otherwise they also try the proof on
+    /// Keeps [`auto`](Self::auto), which also continues a default check, to the model's own links. Otherwise it also tries the proof on
     /// links that lose, duplicate or reorder messages. Use it if your code would abort or fill the memory there.
     pub fn no_weaker_links(self) -> Self {
         self.with(SearchOption::NoWeakerLinks)

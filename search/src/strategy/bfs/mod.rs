@@ -135,7 +135,11 @@ impl<'s> Bfs<'s> {
     }
 
     /// Prepares a search that may share its states with other processes, or spill them to disk.
-    pub(crate) fn stored(engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
+    pub(crate) fn stored(mut engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
+        if files.as_ref().is_some_and(|files| !files.allows_sorting()) {
+            engine.space.stop_sorting();
+        }
+
         Self {
             storage: Storage::new(&engine.space, peers, files),
             engine,
@@ -471,20 +475,18 @@ impl<'s> Bfs<'s> {
     fn represented(&self) -> Fallible<Vec<u64>> {
         let space = &self.engine.space;
         let Some(symmetry) = &space.symmetry else { return Ok(self.levels.clone()) };
-        let (mut represented, mut hashes) = (vec![0; self.levels.len()], Vec::new());
-        for shard in 0..SHARDS {
+        let start = || (vec![0; self.levels.len()], Vec::new());
+        let parts = self.try_for_each_shard(start, |(represented, hashes), shard| {
             self.try_for_each_state_of(shard, |visit| {
-                represented[visit.depth as usize] +=
-                    space.representative(symmetry, visit.ids, &mut hashes).orbit;
-            })?;
+                represented[visit.depth as usize] += space.representative(symmetry, visit.ids, hashes).orbit;
+            })
+        })?;
+
+        let mut all = vec![0; self.levels.len()];
+        for part in self.storage.peers.concat(parts.into_iter().map(|(part, _)| part).collect())? {
+            all.iter_mut().zip(part).for_each(|(all, part)| *all += part);
         }
-        Ok(self
-            .storage
-            .peers
-            .all(represented)?
-            .into_iter()
-            .reduce(|a, b| a.iter().zip(b).map(|(a, b)| a + b).collect())
-            .unwrap_or_default())
+        Ok(all)
     }
 
     /// Reports how the search ended. Its tables stay, for analyses.

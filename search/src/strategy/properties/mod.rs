@@ -6,6 +6,7 @@
 
 mod memory;
 mod steps;
+mod symmetry;
 mod table;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,10 +22,11 @@ use supervisor::{Activity, Supervision};
 
 use self::memory::{Known, NodeMemory, PairMemory, key_of, locals_of};
 use self::steps::StepMemory;
+use self::symmetry::SymmetryMemory;
 use crate::config::Config;
 use crate::model::digest;
 use crate::model::state::all_up::AllUp;
-use crate::storage::space::{ComponentId, LocalId, Space, Symmetry};
+use crate::storage::space::{ComponentId, LocalId, Space};
 use framework::testing::guard::{self, Panic};
 
 /// A special property of a state.
@@ -96,8 +98,7 @@ pub(crate) struct Evaluator {
     steps: StepMemory,
     /// The locals of states without a finding, so that one lookup answers for all predicates.
     harmless: WholeMemory<()>,
-    /// The locals of states that have the same finding as all their images.
-    symmetric: WholeMemory<()>,
+    symmetric: SymmetryMemory,
     /// Memory for an image, or for the state after a step.
     image: Vec<ComponentId>,
     key: Vec<LocalId>,
@@ -225,7 +226,7 @@ impl<'s> Properties<'s> {
                 whole: self.reads.iter().map(|_| WholeMemory::default()).collect(),
                 steps: StepMemory::default(),
                 harmless: WholeMemory::default(),
-                symmetric: WholeMemory::default(),
+                symmetric: SymmetryMemory::default(),
                 image: Vec::new(),
                 key: Vec::new(),
                 thread,
@@ -328,17 +329,6 @@ impl Properties<'_> {
             .iter()
             .find(|(_, has_read)| has_read.load(Ordering::Relaxed))
             .map(|(name, _)| *name)
-    }
-
-    /// Writes to `key` the locals of the nodes that some predicate may read.
-    fn watched_locals(&self, key: &mut Vec<LocalId>, space: &Space, ids: &[ComponentId]) {
-        if !self.others.is_empty() || !self.settings.monitors.is_empty() {
-            return locals_of(key, space, ids);
-        }
-
-        let watched = (0..self.nodes).filter(|i| self.node_matters[*i] || !self.pairs_of[*i].is_empty());
-        key.clear();
-        key.extend(watched.map(|i| space.local_of(i, ids[i])));
     }
 
     /// Returns whether a state violates an assumption.
@@ -490,46 +480,6 @@ impl Evaluator {
             }
         }
         None
-    }
-
-    /// Looks for a predicate that tells servers apart which are alike: one that makes a difference between a state with this finding and
-    /// an image of it. Returns it in words.
-    pub(crate) fn difference(
-        &mut self,
-        properties: &Properties<'_>,
-        (space, symmetry): (&Space, &Symmetry),
-        ids: &[ComponentId],
-        changed: Changed,
-        finding: Option<&Finding>,
-    ) -> Option<String> {
-        let is_cached = self.symmetric.is_useful();
-        properties.watched_locals(&mut self.key, space, ids);
-        if is_cached && self.symmetric.answer(&self.key).is_some() {
-            return None;
-        }
-        let mut image = std::mem::take(&mut self.image);
-        let other = symmetry.exchanges().find_map(|(permutation, places)| {
-            image.clear();
-            space.push_image(symmetry, ids, permutation, &mut image);
-            let other = self.check(properties, space, &image, changed.image(places), Role::Reached);
-            (other.as_ref() != finding).then_some(other)
-        });
-        self.image = image;
-        let Some(other) = other else {
-            if is_cached && !self.has_read_network() {
-                properties.watched_locals(&mut self.key, space, ids);
-                self.symmetric.remember(&self.key, ());
-            }
-            return None;
-        };
-        let settings = properties.settings;
-        let name = match finding.or(other.as_ref())? {
-            Finding::Violates(invariant) => settings.name_of_invariant(*invariant),
-            Finding::Matches(goal) => settings.goals[*goal].name(),
-            Finding::Pruned(prune) => settings.prunes[*prune].name(),
-            Finding::Panics(predicate, _) => predicate,
-        };
-        Some(format!("the predicate `{name}` tells servers apart"))
     }
 
     /// Returns the first invariant that a state violates, or one that panicked before it.

@@ -121,6 +121,7 @@ impl<'s> Reduced<'s> {
 
     fn alone(mut engine: Engine<'s>, kinds: Option<LinkKinds>) -> Self {
         (engine.commutation, engine.is_reduced) = (false, true);
+        engine.space.stop_sorting();
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
         let visited =
             Visited { effects: Effects::new(&engine, kinds.as_ref()), shards, ..Visited::default() };

@@ -8,6 +8,8 @@
 //! for every image of its node and its event, and each outcome has to be the image of the first. At the first difference
 //! the search ends, to begin again without symmetry.
 
+mod representative;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +20,7 @@ use framework::order;
 use framework::sorted::SortedMap;
 use framework::testing::{Links, Local, Payload, PendingTimer, Renamings};
 
+use self::representative::Sorting;
 use super::components::for_each_bit;
 use super::outboxes::{Message, OutboxId};
 use super::resolve::WorkedOut;
@@ -53,6 +56,10 @@ struct Images {
     images: Vec<u32>,
     /// By class and number, the orbit of each thing, and the permutation that leads to it from the first thing of the orbit.
     known: Vec<Vec<Option<(u32, u8)>>>,
+    /// For components and outboxes, the hash of each of `images`.
+    hashes: Vec<u64>,
+    /// For those too, the [parts](Sorting::parts) of the first thing of each orbit.
+    parts: Vec<u64>,
 }
 
 /// The symmetry of a search.
@@ -65,23 +72,11 @@ pub(crate) struct Symmetry {
     own_events: Images,
     messages: Images,
     components: Images,
-    /// The hashes of the images of components.
-    hashes: Vec<u64>,
     outboxes: Images,
-    /// The hashes of the images of outboxes.
-    outbox_hashes: Vec<u64>,
+    /// `None` unless representatives are found by sorting.
+    sorting: Option<Sorting>,
     /// The first difference between servers that looked alike.
     difference: Option<String>,
-}
-
-/// The state of an orbit that stands for all others, chosen by hash.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Representative {
-    pub(crate) hash: u64,
-    /// The permutation that leads to it.
-    pub(crate) permutation: Permutation,
-    /// The number of different states in the orbit.
-    pub(crate) orbit: u64,
 }
 
 impl Group {
@@ -122,11 +117,11 @@ impl Images {
         self.images[start + usize::from(places[permutation])]
     }
 
-    /// Adds the hash of each image of a thing to the sum of its permutation. `hashes` has those of all images, in their order.
+    /// Adds the hash of each image of a thing to the sum of its permutation.
     #[inline(always)]
-    fn add_hashes(&self, group: &Group, thing: Thing, hashes: &[u64], sums: &mut [u64]) {
+    fn add_hashes(&self, group: &Group, thing: Thing, sums: &mut [u64]) {
         let (start, places) = self.orbit(group, thing);
-        let of_thing = &hashes[start..start + sums.len()];
+        let of_thing = &self.hashes[start..start + sums.len()];
         let places = &places[..sums.len()];
         for (permutation, sum) in sums.iter_mut().enumerate() {
             *sum = sum.wrapping_add(of_thing[usize::from(places[permutation])]);
@@ -135,13 +130,30 @@ impl Images {
 
     /// Returns one of those hashes.
     #[inline(always)]
-    fn hash(&self, group: &Group, thing: Thing, hashes: &[u64], permutation: Permutation) -> u64 {
+    fn hash(&self, group: &Group, thing: Thing, permutation: Permutation) -> u64 {
         let (start, places) = self.orbit(group, thing);
-        hashes[start + usize::from(places[permutation])]
+        self.hashes[start + usize::from(places[permutation])]
     }
 
     fn bytes(&self) -> usize {
-        self.images.capacity() * 4 + self.known.iter().map(|known| known.capacity() * 12).sum::<usize>()
+        let hashes = self.hashes.capacity() + self.parts.capacity();
+        self.images.capacity() * 4
+            + hashes * 8
+            + self.known.iter().map(|known| known.capacity() * 12).sum::<usize>()
+    }
+
+    /// Adds the hashes of the images of the latest orbit.
+    fn add_orbit_hashes(
+        &mut self,
+        group: &Group,
+        sorting: Option<&Sorting>,
+        hashes: impl Iterator<Item = u64>,
+    ) {
+        let start = self.hashes.len();
+        self.hashes.extend(hashes);
+        if let Some(sorting) = sorting {
+            self.parts.extend(sorting.parts(group, &self.hashes[start..]));
+        }
     }
 
     /// Adds an orbit: the images of a thing. Returns `false` if the images of images are not those that they have to be, since
@@ -192,8 +204,7 @@ impl Symmetry {
     /// Returns the approximate bytes of the tables.
     pub(super) fn bytes(&self) -> usize {
         let images = [&self.locals, &self.own_events, &self.messages, &self.components, &self.outboxes];
-        let hashes = self.hashes.capacity() + self.outbox_hashes.capacity();
-        images.into_iter().map(Images::bytes).sum::<usize>() + hashes * 8
+        images.into_iter().map(Images::bytes).sum()
     }
 
     /// Returns the image of an event at a node.
@@ -424,6 +435,7 @@ impl Space {
         let group =
             Group::new(permutations).ok_or("addresses cannot be exchanged in the nodes at the start")?;
         let mut symmetry = Symmetry {
+            sorting: Sorting::new(&group),
             group,
             renamings,
             nodes: starts[0].locals.clone(),
@@ -431,9 +443,7 @@ impl Space {
             own_events: Images::default(),
             messages: Images::default(),
             components: Images::default(),
-            hashes: Vec::new(),
             outboxes: Images::default(),
-            outbox_hashes: Vec::new(),
             difference: None,
         };
         for ids in ids {
@@ -563,7 +573,8 @@ impl Space {
             images.push((place, image.expect("without a base there is always a component")));
         }
         let added = symmetry.components.add(&symmetry.group, &images);
-        symmetry.hashes.extend(images.iter().map(|(place, id)| self.nodes[*place].components.hash(*id)));
+        let hashes = images.iter().map(|(place, id)| self.nodes[*place].components.hash(*id));
+        symmetry.components.add_orbit_hashes(&symmetry.group, symmetry.sorting.as_ref(), hashes);
         added.then_some(()).ok_or_else(|| not_renamed(self.addresses[i], "the messages"))
     }
 
@@ -583,7 +594,7 @@ impl Space {
 
         let added = symmetry.outboxes.add(&symmetry.group, &images);
         let hashes = images.iter().map(|(place, id)| self.outboxes[*place].hashes[*id as usize]);
-        symmetry.outbox_hashes.extend(hashes);
+        symmetry.outboxes.add_orbit_hashes(&symmetry.group, symmetry.sorting.as_ref(), hashes);
         added.then_some(()).ok_or_else(|| not_renamed(self.addresses[i], "the messages"))
     }
 
@@ -723,83 +734,6 @@ impl Space {
         self.with_symmetry(|space, symmetry| space.include_outbox(symmetry, (i, outbox)));
     }
 
-    /// Returns the state that stands for a state and all its images. `hashes` is memory to reuse.
-    #[inline]
-    pub(crate) fn representative(
-        &self,
-        symmetry: &Symmetry,
-        ids: &[ComponentId],
-        hashes: &mut Vec<u64>,
-    ) -> Representative {
-        let count = symmetry.group.len();
-        hashes.clear();
-        hashes.resize(count, 0);
-        if self.links.consume() && !symmetry.group.fixed.is_empty() {
-            return self.representative_by_fixed(symmetry, ids, hashes);
-        }
-        for (i, id) in ids.iter().take(self.len()).enumerate() {
-            symmetry.components.add_hashes(&symmetry.group, (i, *id), &symmetry.hashes, hashes);
-        }
-        for i in 0..self.outboxes.len() {
-            let outbox = (i, ids[self.outbox_word(i)]);
-            symmetry.outboxes.add_hashes(&symmetry.group, outbox, &symmetry.outbox_hashes, hashes);
-        }
-        // Which hash is least cannot be predicted, so this must not branch.
-        let (mut hash, mut permutation, mut same) = (hashes[0], 0, 0);
-        for (number, other) in hashes.iter().enumerate() {
-            permutation = std::hint::select_unpredictable(*other < hash, number, permutation);
-            hash = hash.min(*other);
-        }
-        for other in &*hashes {
-            same += u64::from(*other == hash);
-        }
-        Representative {
-            hash: hash.wrapping_add(self.rest_hash(ids)).wrapping_sub(self.outboxes_hash(ids)),
-            permutation,
-            orbit: count as u64 / same,
-        }
-    }
-
-    /// Does the same in two steps, with the zeroed `hashes`. A node that serves the others, such as a coordinator, usually tells most
-    /// of them apart. So only the images in which the fixed nodes have the least hash are compared as a whole.
-    ///
-    /// That chooses another state than a comparison of all images. Checkpoints on duplicating links rely on the latter.
-    fn representative_by_fixed(
-        &self,
-        symmetry: &Symmetry,
-        ids: &[ComponentId],
-        hashes: &mut [u64],
-    ) -> Representative {
-        let Symmetry { group, components, outboxes, .. } = symmetry;
-        for &i in &group.fixed {
-            components.add_hashes(group, (i, ids[i]), &symmetry.hashes, hashes);
-            outboxes.add_hashes(group, (i, ids[self.outbox_word(i)]), &symmetry.outbox_hashes, hashes);
-        }
-        let least = hashes.iter().copied().fold(u64::MAX, u64::min);
-
-        let mut best = (u64::MAX, 0);
-        let mut same = 0;
-        for permutation in (0..hashes.len()).filter(|permutation| hashes[*permutation] == least) {
-            let mut hash = 0_u64;
-            for i in 0..self.len() {
-                let of_component = components.hash(group, (i, ids[i]), &symmetry.hashes, permutation);
-                let outbox = (i, ids[self.outbox_word(i)]);
-                let of_outbox = outboxes.hash(group, outbox, &symmetry.outbox_hashes, permutation);
-                hash = hash.wrapping_add(of_component).wrapping_add(of_outbox);
-            }
-
-            if same == 0 || hash < best.0 {
-                best = (hash, permutation);
-                same = 0;
-            }
-            same += u64::from(hash == best.0);
-        }
-
-        let (hash, permutation) = best;
-        let rest = self.rest_hash(ids).wrapping_sub(self.outboxes_hash(ids));
-        Representative { hash: hash.wrapping_add(rest), permutation, orbit: hashes.len() as u64 / same }
-    }
-
     /// Appends the image of a state to `out`.
     pub(crate) fn push_image(
         &self,
@@ -810,6 +744,10 @@ impl Space {
     ) {
         let start = out.len();
         out.extend_from_slice(ids);
+        if permutation == 0 {
+            return;
+        }
+
         for (i, id) in ids.iter().take(self.len()).enumerate() {
             let place = symmetry.group.places[permutation][i];
             out[start + place] = symmetry.components.image(&symmetry.group, (i, *id), permutation);
