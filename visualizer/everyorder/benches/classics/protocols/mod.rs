@@ -1,8 +1,10 @@
-//! Eight classic protocols on FIFO links. Each has a counterpart in the folder `promela`.
+//! Ten classic protocols on FIFO links. Each has a counterpart in the folder `promela`.
 
 mod cache;
+mod commit;
 mod crdt;
 mod echo;
+mod matching;
 mod mutex;
 mod ring;
 mod safra;
@@ -27,8 +29,8 @@ pub(crate) struct Variant {
     pub(crate) periodic: bool,
 }
 
-/// Returns a model with its links, or `None` for an unknown model or variant. The size is the number of peers, or of items in
-/// the window.
+/// Returns a model with its links, or `None` for an unknown model or variant. The size is the number of peers, of pairs in
+/// the matching, or of items in the window.
 pub(crate) fn model(name: &str, size: u16, variant: Variant) -> Option<Model> {
     let can_stall = name == "window" || variant.periodic;
     if (variant.periodic && name != "crdt") || (variant.stall && !can_stall) {
@@ -37,8 +39,10 @@ pub(crate) fn model(name: &str, size: u16, variant: Variant) -> Option<Model> {
 
     let model = match name {
         "cache" => cache::model(size, variant),
+        "commit" => commit::model(size, variant),
         "crdt" => crdt::model(size, variant),
         "echo" => echo::model(size, variant),
+        "matching" => matching::model(size, variant),
         "mutex" => mutex::model(size, variant),
         "ring" => ring::model(size, variant),
         "safra" => safra::model(size, variant),
