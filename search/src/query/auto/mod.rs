@@ -16,7 +16,7 @@ use self::scheduler::Scheduler;
 use self::turns::{End, Turns};
 use super::allocation::Turn;
 use super::ledger::{Key, OWN};
-use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
+use super::obligation::{Conclusion, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::{Feature, QueryError};
 use super::report::Report;
@@ -212,6 +212,12 @@ impl Query {
             return Ok(plain);
         }
 
+        // The turn that has found a failure knew nothing of liveness.
+        if auto.results.verdict.is_failure() {
+            auto.ledger.open_liveness(self, false, false);
+            auto.obligations = auto.ledger.obligations();
+        }
+
         auto.results.stats.elapsed += plain.results.stats.elapsed;
         auto.notes.insert(0, note);
         auto.details.has_fallen_back = true;
@@ -227,13 +233,18 @@ impl Query {
 
 /// Returns whether a plain search has left something undecided that walks or a reduction can decide.
 fn leaves_room_for_auto(plain: &Report) -> bool {
-    let is_open = |Obligation { kind, status, .. }: &Obligation| match (kind, &plain.results.verdict) {
-        (Kind::Handlers, Verdict::BudgetSpent(Budget::States)) => matches!(status, Status::UpToStates { .. }),
-        (Kind::Healing, Verdict::Exhausted) => plain.conclusion == Conclusion::Undecided,
+    let mut obligations = plain.obligations.iter();
+    match (&plain.results.verdict, plain.conclusion) {
+        (_, Conclusion::Failed | Conclusion::Trapped) => false,
+        (Verdict::BudgetSpent(Budget::States), _) => {
+            obligations.any(|it| it.kind == Kind::Handlers && matches!(it.status, Status::UpToStates { .. }))
+        }
+        // Walks would not decide any other property of a system that has been exhausted.
+        (Verdict::Exhausted, Conclusion::Undecided) => {
+            obligations.all(|it| matches!(it.kind, Kind::Handlers | Kind::Healing))
+        }
         _ => false,
-    };
-    !matches!(plain.conclusion, Conclusion::Failed | Conclusion::Trapped)
-        && plain.obligations.iter().any(is_open)
+    }
 }
 
 /// Returns whether no property is left for the search for liveness, which a missed goal may have prevented.

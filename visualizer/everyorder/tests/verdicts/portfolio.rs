@@ -343,6 +343,23 @@ fn going_on_decides_no_liveness_property() {
 }
 
 #[test]
+fn a_failure_that_auto_finds_keeps_the_liveness_properties_in_the_report() {
+    let report = short(chatty(40, 50).invariant(below(50)).eventually_always(below(51))).run();
+    assert!(report.to_string().contains("so the strategy `auto` followed"), "{report}");
+    assert_eq!(report.conclusion(), Conclusion::Failed, "{report}");
+    assert!(report.obligations().iter().any(|it| it.kind == ObligationKind::Liveness), "{report}");
+}
+
+#[test]
+fn no_walks_follow_an_exhausted_search_whose_liveness_is_open() {
+    let healing = Healing::new("counts").until(|view, _| below(4).check(view));
+    let model = chatty(1, 3).eventually_always(below(4)).guidance(Guidance::default().with_healing(healing));
+    let report = short(model).prune(below(2).not()).verbose().run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+    assert!(!report.to_string().contains("`auto` followed"), "{report}");
+}
+
+#[test]
 fn a_chosen_strategy_or_limit_ends_the_search() {
     let check = short(chatty(40, 50).invariant(below(50)));
     for check in [check.clone().max_states(1_000), check.strategy(Default::default(), 0)] {
