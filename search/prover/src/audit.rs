@@ -1,11 +1,15 @@
-//! Turns a proof into an invariant for the engine, which searches with the real network and in its own order.
+//! Turns a proof into properties for the engine, which searches with the real network and in its own order.
 
-use ahash::AHashMap;
-use framework::Durable;
-use framework::testing::{AnyNode, Outcome, PendingTimer, Predicate};
+use std::sync::Arc;
+
+use ahash::{AHashMap, AHashSet};
+use framework::testing::{AnyNode, Outcome, PendingTimer, Predicate, StepPredicate, View};
+use framework::{Address, Durable};
+use search::Settings;
 
 use crate::diagram::{EMPTY, Tuples};
 use crate::nodes::{Nodes, StateId, is_running};
+use crate::table::Table;
 
 /// All that a predicate can see of a node.
 #[derive(PartialEq, Eq, Hash)]
@@ -24,36 +28,68 @@ impl Visible {
     }
 }
 
+/// The views of the whole states that the prover has met. Nodes that differ only in an open choice look the same.
+struct Views(AHashMap<(Address, Visible), Vec<StateId>>);
+
+impl Views {
+    fn new(nodes: &Nodes) -> Self {
+        let mut views: AHashMap<_, Vec<StateId>> = AHashMap::new();
+        for state in nodes.ids().map(|state| &nodes[state]) {
+            let local = &state.local;
+            let visible = Visible::new(
+                is_running(local),
+                local.node.as_ref(),
+                local.timers.timers(),
+                local.durable.as_ref(),
+            );
+            let known = views.entry((nodes.addresses[state.node], visible)).or_default();
+            if !known.contains(&state.view) {
+                known.push(state.view);
+            }
+        }
+        Self(views)
+    }
+
+    fn of(&self, view: &View<'_>, address: Address) -> &[StateId] {
+        let node = view.any_node(address).expect("the systems are the same");
+        let visible = Visible::new(view.is_up(address), node, view.timers(address), view.durable(address));
+        self.0.get(&(address, visible)).map_or(&[], Vec::as_slice)
+    }
+}
+
+pub(crate) fn add_properties(table: &Table<'_>, checked: Tuples, settings: &mut Settings) {
+    let views = Arc::new(Views::new(&table.nodes));
+    settings.invariants.push(state_is_covered(&table.nodes, Arc::clone(&views), checked));
+    settings.step_invariants.push(step_is_covered(table, views));
+}
+
+/// Holds if the prover has checked the step invariants for this event, between the same views. It leaves out steps that change no view.
+fn step_is_covered(table: &Table<'_>, views: Arc<Views>) -> StepPredicate {
+    let steps = table.checked.keys().map(|step| (step.from, table.events.get(step.event).clone(), step.to));
+    let checked = AHashSet::from_iter(steps);
+
+    StepPredicate::new("the proof covers this step", move |step| {
+        let before = views.of(step.before, step.event.node());
+        let after = views.of(step.after, step.event.node());
+        let is_covered = |from: &StateId| {
+            after.iter().any(|to| from == to || checked.contains(&(*from, step.event.clone(), *to)))
+        };
+        before.iter().any(is_covered).into()
+    })
+}
+
 /// Holds if the prover has met the whole state of each node, and has checked their views together.
-pub(crate) fn is_covered(nodes: &Nodes, checked: Tuples) -> Predicate {
+fn state_is_covered(nodes: &Nodes, views: Arc<Views>, checked: Tuples) -> Predicate {
     let order =
         Vec::from_iter(checked.diagrams.first(checked.set).map(|view| nodes.addresses[nodes[view].node]));
-
-    // Nodes that differ only in an open choice look the same.
-    let mut views: AHashMap<_, Vec<StateId>> = AHashMap::new();
-    for state in nodes.ids().map(|state| &nodes[state]) {
-        let local = &state.local;
-        let visible = Visible::new(
-            is_running(local),
-            local.node.as_ref(),
-            local.timers.timers(),
-            local.durable.as_ref(),
-        );
-        let known = views.entry((nodes.addresses[state.node], visible)).or_default();
-        if !known.contains(&state.view) {
-            known.push(state.view);
-        }
-    }
 
     Predicate::new("the proof covers this state", move |view| {
         let mut rests = vec![checked.set];
         for &address in &order {
-            let node = view.any_node(address).expect("the systems are the same");
-            let visible =
-                Visible::new(view.is_up(address), node, view.timers(address), view.durable(address));
-            let Some(own) = views.get(&(address, visible)) else {
+            let own = views.of(view, address);
+            if own.is_empty() {
                 return Outcome::fails(format!("it lacks the state of {address}"));
-            };
+            }
 
             let pairs = rests.iter().flat_map(|rest| own.iter().map(move |own| (*rest, *own)));
             rests = pairs

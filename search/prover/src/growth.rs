@@ -1,4 +1,4 @@
-//! Finds the field that may have kept a proof from ending, such as a counter that only grows.
+//! Finds what may have kept a proof from ending, such as a counter that only grows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,19 +10,51 @@ use crate::nodes::Nodes;
 const SAMPLE: usize = 2000;
 /// Indexes take fewer values in any system that a proof can finish.
 const VALUES_MIN: usize = 16;
+/// A node has fewer pending timers, besides one that is left over from each round.
+const TIMERS_MIN: usize = 6;
 
-/// Returns the path of the number or collection that has taken the most values or sizes, if they are many.
-pub(crate) fn most_varied(nodes: &Nodes, max_round: u32) -> Option<String> {
-    let mut seen = BTreeMap::new();
-    for state in nodes.ids().step_by(nodes.ids().len() / SAMPLE + 1) {
-        add(&guard::catch(|| nodes[state].local.node.value()).ok()?, "", &mut seen);
-    }
-
-    let (path, values) = seen.into_iter().max_by_key(|(_, values)| values.len())?;
-    (values.len() >= VALUES_MIN + max_round as usize).then(|| path.trim_start_matches('.').to_owned())
+/// The likely reason why a node has so many states.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Growth {
+    /// The number or the collection at this path still took new values late in the proof.
+    Growing(String),
+    /// The one at this path has taken so many values, all of them early.
+    Bounded(String, usize),
+    /// A node has so many pending timers.
+    Timers(usize),
 }
 
-fn add(value: &Value, path: &str, seen: &mut BTreeMap<String, BTreeSet<i128>>) {
+/// For each path, its numbers or the sizes of its collections.
+type Values = BTreeMap<String, BTreeSet<i128>>;
+
+pub(crate) fn likely_reason(nodes: &Nodes, max_round: u32) -> Option<Growth> {
+    let timers = nodes.ids().map(|state| nodes[state].local.timers.timers().len()).max()?;
+    if timers >= TIMERS_MIN + max_round as usize {
+        return Some(Growth::Timers(timers));
+    }
+
+    // States are numbered as they are found.
+    let sample = Vec::from_iter(nodes.ids().step_by(nodes.ids().len() / SAMPLE + 1));
+    let mut early = Values::new();
+    let mut all = Values::new();
+    for (place, state) in sample.iter().enumerate() {
+        if place == sample.len() / 2 {
+            early.clone_from(&all);
+        }
+        add(&guard::catch(|| nodes[*state].local.node.value()).ok()?, "", &mut all);
+    }
+
+    let (path, values) = all.into_iter().max_by_key(|(_, values)| values.len())?;
+    if values.len() < VALUES_MIN + max_round as usize {
+        return None;
+    }
+
+    let has_grown = early.get(&path).and_then(BTreeSet::last) < values.last();
+    let name = path.trim_start_matches('.').to_owned();
+    Some(if has_grown { Growth::Growing(name) } else { Growth::Bounded(name, values.len()) })
+}
+
+fn add(value: &Value, path: &str, seen: &mut Values) {
     let mut note = |number| _ = seen.entry(path.to_owned()).or_default().insert(number);
     match value {
         Value::Int(number) => note(*number),

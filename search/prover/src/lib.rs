@@ -36,5 +36,6 @@ mod saturation;
 mod table;
 mod tuple;
 
+pub use growth::Growth;
 pub use problem::{NODES_MAX, Problem, Protocol, Reads, Standing, Stop, Suspicion};
 pub use rounds::{Proof, Prover};

@@ -98,6 +98,8 @@ pub enum Stop {
 pub struct Suspicion {
     /// The failure, as a clause.
     pub problem: String,
+    /// Whether a handler is not deterministic. That is a fault of the code, even in a state that no execution reaches.
+    pub is_nondeterminism: bool,
     /// For some nodes, the states in which it shows, sorted.
     pub(crate) states: Vec<Vec<u32>>,
     /// The event that has to happen then, if any.

@@ -232,6 +232,7 @@ impl Pass<'_, '_> {
         }
         Suspicion {
             problem: fails(self.name),
+            is_nondeterminism: false,
             states,
             event: step.map(|step| table.event_of(step.event, None)),
         }

@@ -5,11 +5,11 @@
 //! the superset small: a server of term 2 may have voted for anyone in term 1, but by then no server counts those votes.
 
 use fixedbitset::FixedBitSet;
-use framework::testing::Predicate;
 use search::{Results, Settings, State};
 
 use crate::diagram::{Diagrams, EMPTY, Tuples};
 use crate::events::{EventId, Mail};
+use crate::growth::Growth;
 use crate::moves::Moves;
 use crate::nodes::CLIENTS;
 use crate::problem::{Problem, Stop, Suspicion};
@@ -59,14 +59,14 @@ impl<'a> Prover<'a> {
         Ok(Proof { unreachable, views })
     }
 
-    /// Returns the invariant that a state is in the superset of this prover's proof. No search within the same bounds may violate it.
-    pub fn audit(&self, proof: Proof) -> Predicate {
-        audit::is_covered(&self.table.nodes, proof.views)
+    /// Adds the properties that this prover's proof covers each state and each step. No search within the same bounds may violate them.
+    pub fn audit(&self, proof: Proof, settings: &mut Settings) {
+        audit::add_properties(&self.table, proof.views, settings);
     }
 
-    /// Returns the path of a field that has taken suspiciously many values so far.
-    pub fn growing_field(&self) -> Option<String> {
-        growth::most_varied(&self.table.nodes, self.table.problem.max_round)
+    /// Returns the likely reason why the proof has not ended so far.
+    pub fn growth(&self) -> Option<Growth> {
+        growth::likely_reason(&self.table.nodes, self.table.problem.max_round)
     }
 
     /// Looks for an execution that confirms a suspicion. It is replayed from `start` and judged by `settings` alone, and then minimized.

@@ -61,7 +61,7 @@ pub(crate) struct Table<'a> {
     /// A digest of each view, event and result on which two runs have agreed.
     results: AHashSet<u64>,
     /// The step invariants that each step has deferred, as bits.
-    checked: AHashMap<ViewStep, u64>,
+    pub(crate) checked: AHashMap<ViewStep, u64>,
     may_continue: &'a mut dyn FnMut(usize) -> bool,
     work: usize,
     /// The number of inputs on which handlers have run.
@@ -96,7 +96,8 @@ impl<'a> Table<'a> {
         require(system.links() == Links::Duplicating, &format!("{} links", system.links()))?;
         require(self.deferred.len() <= 64, "more than 64 step invariants")?;
 
-        let suspect = |problem| Suspicion { problem, states: Vec::new(), event: None };
+        let suspect =
+            |problem| Suspicion { problem, is_nondeterminism: false, states: Vec::new(), event: None };
         let start = State::initial(system).map_err(|error| suspect(error.to_string()))?;
         for node in 0..system.len() {
             let local = start.local(node);
@@ -260,12 +261,13 @@ impl<'a> Table<'a> {
         effect: Effect,
         mut marks: Marks,
     ) -> Result<Option<Branch>, Stop> {
+        let is_nondeterminism = matches!(effect, Effect::Unsound(_));
         let (local, sent) = match effect {
             Effect::None => return Ok(None),
             Effect::Change { local, sent, .. } => (local, sent),
             Effect::Panicked(text) | Effect::Unsound(text) => {
                 let problem = format!("{} fails ({text})", self.events.get(event).handler());
-                return Err(self.suspect(problem, from, event));
+                return Err(Suspicion { is_nondeterminism, ..self.suspicion(problem, from, event) }.into());
             }
         };
 
@@ -273,16 +275,19 @@ impl<'a> Table<'a> {
         let sender = self.nodes.addresses[node];
         let sent =
             self.events.post(sent.into_iter().map(|(to, message)| Envelope { from: sender, to, message }));
-        if sent != NOTHING && matches!(self.events.get(event), Event::Crash { .. }) {
-            marks.unsaved = sent;
+        match self.events.get(event) {
+            Event::Crash { .. } if sent != NOTHING => marks.unsaved = sent,
+            // Nobody has seen what the handler decided. The node must not pass for one that has told a client.
+            Event::Crash { .. } => marks.decided = self.nodes[from].marks.decided,
+            _ => {}
         }
 
         let to = local.map_or(Some(from), |(local, bytes)| self.nodes.add(node, marks, local, bytes));
-        let to = to.ok_or_else(|| self.suspect(UNREADABLE.to_owned(), from, event))?;
+        let to = to.ok_or_else(|| self.suspicion(UNREADABLE.to_owned(), from, event))?;
         if to as usize == self.effects.len()
             && let Some(problem) = self.admit(to)?
         {
-            return Err(self.suspect(problem, from, event));
+            return Err(self.suspicion(problem, from, event).into());
         }
         self.deferring[from as usize] |= self.check_step(from, event, to)?;
 
@@ -291,8 +296,9 @@ impl<'a> Table<'a> {
         Ok(Some(Branch { to, sent, crash: None }))
     }
 
-    fn suspect(&self, problem: String, from: StateId, event: EventId) -> Stop {
-        Suspicion { problem, states: vec![vec![from]], event: Some(self.event_of(event, None)) }.into()
+    fn suspicion(&self, problem: String, from: StateId, event: EventId) -> Suspicion {
+        let event = Some(self.event_of(event, None));
+        Suspicion { problem, is_nondeterminism: false, states: vec![vec![from]], event }
     }
 
     /// Returns the initial tuple with one other state.
@@ -345,7 +351,7 @@ impl<'a> Table<'a> {
                 self.deferred[number].push(step);
                 deferred |= 1 << number;
             } else if !result.holds {
-                return Err(self.suspect(fails(invariant.name()), from, event));
+                return Err(self.suspicion(fails(invariant.name()), from, event).into());
             } else if result.facets[node] & !in_views != 0 {
                 return Err(Stop::ReadsTooMuch(invariant.name().to_owned()));
             }

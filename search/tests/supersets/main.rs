@@ -28,7 +28,7 @@ fn stop(problem: &Problem) -> Option<Stop> {
 }
 
 #[test]
-fn every_reachable_state_is_in_the_superset() {
+fn every_reachable_state_and_step_is_in_the_superset() {
     let mut exhausted = 0;
     for seed in seeds() {
         let rules = Rules::new(seed);
@@ -42,7 +42,8 @@ fn every_reachable_state_is_in_the_superset() {
         };
 
         // Walks get deeper into a system that is too large.
-        let mut query = Query::new(rules.settings().invariant(prover.audit(proof)).max_states(5000));
+        let mut query = Query::new(rules.settings().max_states(5000));
+        prover.audit(proof, &mut query.settings);
         for strategy in [Strategy::Bfs, Strategy::Random] {
             query.strategy = strategy;
             let results = query.run(&problem.scenario.system).unwrap().results;
