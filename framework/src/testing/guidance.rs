@@ -170,6 +170,14 @@ impl Guidance {
         self
     }
 
+    /// Returns the hints alone, for a search that checks only safety.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_healing(mut self) -> Self {
+        self.healing = None;
+        self
+    }
+
     /// Names the groups of servers that each need a majority of their own. Partitions then divide each group, and leave servers outside
     /// of all groups connected. The search also [looks ahead](Shape::watch) when a message from outside makes a server turn to its group.
     /// By default all servers are one group.

@@ -22,20 +22,20 @@ impl LiveLine {
 
     /// The callback that draws the line.
     pub(crate) fn callback(&self) -> ProgressCallback {
-        self.callback_with(text)
+        let bar = self.0.clone();
+        Arc::new(move |progress| draw(&bar, text(progress)))
     }
 
-    /// The same with another text.
-    pub fn callback_with(
-        &self,
-        text: impl Fn(&Progress) -> String + Send + Sync + 'static,
-    ) -> ProgressCallback {
-        let bar = self.0.clone();
-        Arc::new(move |progress| {
-            bar.set_message(text(progress));
-            bar.tick();
-        })
+    /// Draws the line with this text.
+    #[doc(hidden)]
+    pub fn show(&self, text: String) {
+        draw(&self.0, text);
     }
+}
+
+fn draw(bar: &ProgressBar, text: String) {
+    bar.set_message(text);
+    bar.tick();
 }
 
 impl Drop for LiveLine {

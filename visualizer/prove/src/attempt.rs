@@ -1,4 +1,4 @@
-//! One attempt on one system, in a supervised process. Its arguments are those of a reduced search of the system.
+//! One attempt on one system, in a supervised process. Its arguments are those of a search of the system.
 
 use std::ffi::OsString;
 use std::io;
@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use child::Process;
 use driver::PreparedSearch;
 use explainer::Found;
-use prover::{Prover, Stop};
-use search::{Results, Search, Settings, Start, State};
+use prover::{Growth, Prover, Stop};
+use search::{Results, Settings, State, Status, Verdict};
 use serde::{Deserialize, Serialize};
 use shell::{Console, ExitCode};
 use supervisor::{Child, Progress};
@@ -32,6 +32,8 @@ pub(crate) struct Task {
     pub(crate) method: Method,
     /// The command that repeats a failure.
     pub(crate) command: String,
+    /// Whether the system [needs](crate::System::needs) a feature that the code may lack.
+    pub(crate) may_skip: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -39,20 +41,24 @@ pub(crate) enum Outcome {
     Proved(Proved),
     /// Something fails in the superset, and no trace confirms it. The text says what.
     Suspected(String),
-    /// Proofs do not cover this feature.
+    /// A handler is not deterministic, and no trace shows it. The text says which.
+    Nondeterministic(String),
+    /// The superset does not cover this feature.
     Unsupported(String),
-    /// A limit was reached. A field with many values may be the reason.
+    /// A limit was reached. The hint names a likely reason, and what to do about it.
     Stopped {
         code: u8,
-        growing: Option<String>,
+        hint: Option<String>,
     },
+    /// The code lacks the feature that the system needs.
+    Skipped,
     /// A failure or an error, as `search` reports it.
     Failed(explainer::Answer<shell::Answer>),
 }
 
 impl Outcome {
     pub(crate) fn stopped(code: ExitCode) -> Self {
-        Self::Stopped { code: code.number(), growing: None }
+        Self::Stopped { code: code.number(), hint: None }
     }
 }
 
@@ -77,10 +83,15 @@ pub(crate) fn answer(provable: &dyn Provable, args: &[OsString], child: Child) -
 
     let outcome = PreparedSearch::new(provable.lab(), args, &process, &mut console).and_then(|mut search| {
         search.job.command = task.command;
-        let goals = provable.goals(&search.job);
-        search.job.query.reachable.extend(goals);
+        search.job.query.reachable = provable.goals(&search.job);
 
-        let mut attempt = Attempt { provable, search: &search, console: &mut console, found: &mut found };
+        let mut attempt = Attempt {
+            provable,
+            search: &search,
+            may_skip: task.may_skip,
+            console: &mut console,
+            found: &mut found,
+        };
         match task.method {
             Method::Superset => attempt.by_superset(),
             Method::ReducedSearch => attempt.by_search(),
@@ -99,6 +110,7 @@ pub(crate) fn answer(provable: &dyn Provable, args: &[OsString], child: Child) -
 struct Attempt<'a, 'c> {
     provable: &'a dyn Provable,
     search: &'a PreparedSearch,
+    may_skip: bool,
     console: &'a mut Console<'c>,
     found: &'a mut Vec<Found>,
 }
@@ -120,41 +132,69 @@ impl Attempt<'_, '_> {
             Ok(proof) => return Ok(self.proved(Method::Superset, proof.unreachable)),
             Err(Stop::Suspected(suspicion)) => suspicion,
             Err(Stop::ReadsTooMuch(name)) => {
-                let property =
-                    format!("the property `{name}`; `--steps false` leaves out all slow properties");
-                return Ok(Outcome::Unsupported(names.show(&property)));
+                return Ok(Outcome::Unsupported(names.show(&format!("the property `{name}`"))));
             }
             Err(Stop::Unsupported(feature)) => return Ok(Outcome::Unsupported(feature)),
             Err(Stop::Interrupted) => {
-                let growing = prover.growing_field();
+                let hint = prover.growth().map(hint);
                 let code = limits.reached.unwrap_or(ExitCode::Internal).number();
-                return Ok(Outcome::Stopped { code, growing });
+                return Ok(Outcome::Stopped { code, hint });
             }
         };
 
         let start = State::supervised(&job.setup.scenario.system, settings.supervision);
         if let Some(results) = start.ok().and_then(|start| prover.confirm(&suspicion, &start, settings)) {
-            return Err(self.run(&Confirmed(results)).0);
+            return self.failed(results);
         }
-        Ok(Outcome::Suspected(names.show(&suspicion.problem)))
+
+        let problem = names.show(&suspicion.problem);
+        Ok(if suspicion.is_nondeterminism {
+            Outcome::Nondeterministic(problem)
+        } else {
+            Outcome::Suspected(problem)
+        })
     }
 
     fn by_search(&mut self) -> Result<Outcome, ExitCode> {
-        let (code, missed) = self.run(&self.search.job.setup.scenario.system);
-        match code {
-            ExitCode::Success => Ok(self.proved(Method::ReducedSearch, Vec::new())),
-            ExitCode::GoalNotFound if !missed.is_empty() => Ok(self.proved(Method::ReducedSearch, missed)),
-            ExitCode::GoalNotFound | ExitCode::BudgetSpent => Ok(Outcome::stopped(ExitCode::BudgetSpent)),
-            ExitCode::MemorySpent | ExitCode::Canceled => Ok(Outcome::stopped(code)),
-            failure => Err(failure),
+        let (report, code) = self.search.search_safety().map_err(|error| {
+            self.console.error(error);
+            ExitCode::Internal
+        })?;
+        if let Some(failure) = report.failures().next() {
+            return self.failed(failure.clone());
+        }
+
+        // The search has merged the states that differ only in such a field.
+        if !report.results.coverage.ignored_fields.is_empty() {
+            return Ok(Outcome::Unsupported("fields that serde skips".to_owned()));
+        }
+
+        let missed = report.obligations.iter().filter(|it| it.status == Status::Missed);
+        let missed = Vec::from_iter(missed.map(|it| it.name.clone()));
+        Ok(match code {
+            ExitCode::Success => self.proved(Method::ReducedSearch, Vec::new()),
+            ExitCode::GoalNotFound if report.results.verdict == Verdict::Exhausted && !missed.is_empty() => {
+                self.proved(Method::ReducedSearch, missed)
+            }
+            ExitCode::MemorySpent | ExitCode::Canceled => Outcome::stopped(code),
+            _ => Outcome::stopped(ExitCode::BudgetSpent),
+        })
+    }
+
+    fn failed(&mut self, failure: Results) -> Result<Outcome, ExitCode> {
+        match &failure.verdict {
+            Verdict::HandlerPanicked(fault) if self.may_skip && fault.problem.contains(portable::TODO) => {
+                Ok(Outcome::Skipped)
+            }
+            _ => Err(self.search.report(self.provable.lab(), failure, self.console, self.found)),
         }
     }
 
-    fn run(&mut self, start: &dyn Start) -> (ExitCode, Vec<String>) {
-        self.search.run(self.provable.lab(), start, self.console, self.found)
-    }
-
     fn proved(&self, method: Method, unreachable: Vec<String>) -> Outcome {
+        if self.may_skip && !unreachable.is_empty() {
+            return Outcome::Skipped;
+        }
+
         let scenario = &self.search.job.setup.scenario;
         let of_states = scenario.invariants.iter().map(|it| it.name().to_owned());
         let of_steps = scenario.step_invariants.iter().map(|it| it.name().to_owned());
@@ -162,12 +202,17 @@ impl Attempt<'_, '_> {
     }
 }
 
-/// Stands for a search that has found a failure.
-struct Confirmed(Results);
-
-impl Start for Confirmed {
-    fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
-        self.0.clone()
+fn hint(growth: Growth) -> String {
+    match growth {
+        Growth::Growing(field) => {
+            format!("The field `{field}` takes many values; if it only grows, cap or remove it")
+        }
+        Growth::Bounded(field, values) => format!(
+            "The field `{field}` takes {values} values, and each multiplies the states; if it counts ticks, use fewer and longer ones"
+        ),
+        Growth::Timers(count) => {
+            format!("A node has {count} timers pending; cancel a timer before you set it again")
+        }
     }
 }
 

@@ -7,12 +7,14 @@
 //! |---|---|
 //! | `provable.rs` | what a lab supplies |
 //! | `options.rs` | the command line |
-//! | `series.rs` | the order of attempts, and their time |
+//! | `series.rs` | the systems side by side, with their shares of time and memory |
+//! | `decision.rs` | the attempts on one system |
 //! | `attempt.rs` | one attempt, in the supervised process |
 //! | `report.rs` | the text and the JSON |
 #![doc(hidden)]
 
 mod attempt;
+mod decision;
 mod options;
 mod provable;
 mod report;

@@ -29,6 +29,8 @@ pub(crate) struct Request {
     pub(crate) systems: Vec<System>,
     /// The time for all systems together.
     pub(crate) max_time: Duration,
+    /// The memory for all systems together.
+    pub(crate) max_memory: Option<u64>,
     pub(crate) json: bool,
     /// The further options of each attempt.
     pub(crate) passed_on: Vec<OsString>,
@@ -76,7 +78,7 @@ fn definition(provable: &dyn Provable) -> Command {
         ("max-time", time.as_str()),
         ("max-memory", "Memory limit, such as `4G`"),
         ("crashes", "Let servers crash any number of times; give 2"),
-        ("links", "Only `duplicating`, the default, has proofs"),
+        ("links", "Any but `duplicating`, the default, leave the proof to a search"),
     ] {
         command =
             command.mut_arg(name, |arg| arg.help(help.to_owned()).long_help(None).hide_default_value(true));
@@ -93,6 +95,7 @@ pub(crate) fn parse(provable: &dyn Provable, args: &[OsString]) -> Result<Reques
     let mut given = Arguments::new();
     let mut passed_on = Vec::new();
     let mut max_time = None;
+    let mut max_memory = None;
     for name in matches.ids().map(clap::Id::as_str) {
         let is_given = matches.value_source(name) == Some(ValueSource::CommandLine);
         let Some(value) = matches.get_raw(name).and_then(Iterator::last).filter(|_| is_given) else {
@@ -101,9 +104,8 @@ pub(crate) fn parse(provable: &dyn Provable, args: &[OsString]) -> Result<Reques
         match name {
             "json" => passed_on.push("--json".into()),
             "max-time" => max_time = amount::duration(&value.to_string_lossy()).ok(),
-            "max-memory" | "trace" => {
-                passed_on.push(OsString::from_iter([format!("--{name}=").as_ref(), value]))
-            }
+            "max-memory" => max_memory = amount::size(&value.to_string_lossy()).ok(),
+            "trace" => passed_on.push(OsString::from_iter(["--trace=".as_ref(), value])),
             _ => _ = given.insert(name.to_owned(), value.to_string_lossy().into_owned()),
         }
     }
@@ -114,6 +116,7 @@ pub(crate) fn parse(provable: &dyn Provable, args: &[OsString]) -> Result<Reques
         lab: provable.lab().name(),
         given,
         max_time: max_time.unwrap_or(if systems.len() > 1 { FOR_LIST } else { FOR_ONE }),
+        max_memory,
         systems,
         json: matches.get_flag("json"),
         passed_on,

@@ -18,6 +18,8 @@ pub struct System {
     pub arguments: Arguments,
     /// The properties and behaviors that its proof leaves out.
     pub left_out: Vec<&'static str>,
+    /// A feature without which the part can be solved. The system is skipped if the code reaches a `todo!`, or cannot reach a goal.
+    pub needs: Option<&'static str>,
 }
 
 impl System {
@@ -41,7 +43,7 @@ pub trait Provable {
     /// With what to give instead.
     fn systems(&self, given: &Arguments) -> Result<Vec<System>, String>;
 
-    /// Returns the goals that a proof has besides those of the lab's search.
+    /// Returns the goals of a proof, which replace those of the lab's search.
     fn goals(&self, job: &Job) -> Vec<Predicate>;
 
     /// Returns the problem that has the same executions and properties as a search.

@@ -28,7 +28,11 @@ impl Row<'_> {
         match self.outcome {
             Outcome::Proved(_) => "proved",
             Outcome::Failed(_) => "violated",
-            Outcome::Suspected(_) | Outcome::Unsupported(_) | Outcome::Stopped { .. } => "unknown",
+            Outcome::Skipped => "skipped",
+            Outcome::Suspected(_)
+            | Outcome::Nondeterministic(_)
+            | Outcome::Unsupported(_)
+            | Outcome::Stopped { .. } => "unknown",
         }
     }
 
@@ -37,7 +41,10 @@ impl Row<'_> {
         match &self.outcome {
             Outcome::Proved(proved) if proved.unreachable.is_empty() => ExitCode::Success,
             Outcome::Proved(_) => ExitCode::GoalNotFound,
-            Outcome::Suspected(_) | Outcome::Unsupported(_) => ExitCode::BudgetSpent,
+            Outcome::Skipped => ExitCode::Success,
+            Outcome::Suspected(_) | Outcome::Nondeterministic(_) | Outcome::Unsupported(_) => {
+                ExitCode::BudgetSpent
+            }
             Outcome::Stopped { code, .. } => of_number(*code),
             Outcome::Failed(answer) => of_number(answer.rest.code),
         }
@@ -74,17 +81,25 @@ impl Row<'_> {
                     "{what} in a state to which no execution was found. That is a false alarm, or a bug that needs a longer search or a larger system"
                 )
             }
-            Outcome::Unsupported(feature) => format!("proofs do not cover {feature}"),
-            Outcome::Stopped { growing, .. } => {
+            Outcome::Nondeterministic(what) => {
+                format!("{what}. No execution to that state was found, but a proof needs deterministic code")
+            }
+            Outcome::Unsupported(feature) => {
+                let gap =
+                    if self.system.has_crashes() { "covers only a few crashes" } else { "gave no answer" };
+                format!("the prover does not cover {feature}, and a search {gap}")
+            }
+            Outcome::Skipped => {
+                format!("it needs {}, which is not written or never finishes", self.system.needs?)
+            }
+            Outcome::Stopped { hint, .. } => {
                 let limit = match self.code() {
                     ExitCode::Canceled => "canceled",
                     ExitCode::MemorySpent => "the memory limit was reached (`--max-memory`)",
                     _ => "its time ran out (`--max-time`)",
                 };
-                match growing {
-                    Some(field) => format!(
-                        "{limit}. The field `{field}` takes many values; if it only grows, cap or remove it"
-                    ),
+                match hint {
+                    Some(hint) => format!("{limit}. {hint}"),
                     None => limit.to_owned(),
                 }
             }
@@ -128,12 +143,17 @@ fn hanging(mut label: &str, text: &str, indent: usize, width: usize) -> Vec<Stri
 }
 
 /// Prints all that follows the rows, and returns the exit code.
-pub(crate) fn conclude(request: &Request, rows: &[Row<'_>], console: &mut Console<'_>) -> ExitCode {
+pub(crate) fn conclude(
+    request: &Request,
+    rows: &[Row<'_>],
+    elapsed: Duration,
+    console: &mut Console<'_>,
+) -> ExitCode {
     let last = rows.last().filter(|row| row.ends_list());
     let decisive = last.or(rows.iter().find(|row| row.code() != ExitCode::Success));
 
     let written = if request.json {
-        json(request, rows, decisive).and_then(|json| console.print(&[json.to_string()]))
+        json(request, rows, decisive, elapsed).and_then(|json| console.print(&[json.to_string()]))
     } else if let Some(Outcome::Failed(answer)) = decisive.map(|row| &row.outcome) {
         print_failure(answer, console)
     } else {
@@ -157,6 +177,9 @@ fn left_out(rows: &[Row<'_>]) -> Vec<&'static str> {
     left_out.extend(["linearizability", "liveness"]);
     left_out
         .extend(BTreeSet::<&str>::from_iter(rows.iter().flat_map(|row| row.system.left_out.iter().copied())));
+
+    let skipped = rows.iter().filter(|row| matches!(row.outcome, Outcome::Skipped));
+    left_out.extend(BTreeSet::from_iter(skipped.filter_map(|row| row.system.needs)));
     left_out
 }
 
@@ -171,8 +194,12 @@ fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, widt
     let mut sentences = Vec::new();
     if let Some(most) = counts.pop_last() {
         let least = counts.first().map(|least| format!("{least} to ")).unwrap_or_default();
+        let network = match request.given.get("links").filter(|links| *links != "duplicating") {
+            Some(links) => format!("on {links} links"),
+            None => "however messages are lost, duplicated, delayed or reordered".to_owned(),
+        };
         sentences.push(format!(
-            "checked: {least}{}, in every execution of each proved system, of any length, however messages are lost, duplicated, delayed or reordered",
+            "checked: {least}{}, in every execution of each proved system, of any length, {network}",
             counted(most, "invariant")
         ));
         sentences.push(format!("not checked: {}", left_out(rows).join("; ")));
@@ -198,11 +225,11 @@ fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, widt
 fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
     let command = |verb| request.command(verb, &row.system.arguments);
     let (purpose, command) = match (&row.outcome, row.code()) {
-        (_, ExitCode::Canceled) => return None,
+        (_, ExitCode::Canceled) | (Outcome::Nondeterministic(_), _) => return None,
         (_, ExitCode::GoalNotFound) => {
             ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
         }
-        (Outcome::Stopped { growing: None, .. }, ExitCode::BudgetSpent) if request.systems.len() > 1 => {
+        (Outcome::Stopped { hint: None, .. }, ExitCode::BudgetSpent) if request.systems.len() > 1 => {
             ("to give the first unknown system more time", command("prove"))
         }
         _ => {
@@ -219,14 +246,19 @@ fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
     Some([format!("next: {purpose}, run"), format!("  {command}")])
 }
 
-fn json(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>) -> io::Result<Value> {
+fn json(
+    request: &Request,
+    rows: &[Row<'_>],
+    decisive: Option<&Row<'_>>,
+    elapsed: Duration,
+) -> io::Result<Value> {
     let code = decisive.map_or(ExitCode::Success, Row::code);
     let mut json = json!({
         "lab": request.lab,
         "command": request.command("prove", &request.given),
         "verdict": if code == ExitCode::GoalNotFound { "goal-not-found" } else { decisive.map_or("proved", Row::verdict) },
         "exit_code": code.number(),
-        "seconds": rows.iter().map(|row| row.elapsed).sum::<Duration>().as_secs_f64(),
+        "seconds": elapsed.as_secs_f64(),
         "systems": Vec::from_iter(rows.iter().map(|row| row.json(request))),
         "left_out": left_out(rows),
     });

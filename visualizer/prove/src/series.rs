@@ -1,162 +1,213 @@
-//! Works through the systems: a proof by a superset for each, and a reduced search if that gives no answer.
+//! Decides the systems side by side, and prints their rows in order.
 
-use std::process::Command;
+use std::collections::BTreeMap;
+use std::num::NonZero;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
-use std::{env, io};
+use std::{io, thread};
 
 use lab::LiveLine;
 use shell::{Console, ExitCode};
-use supervisor::{CancelToken, Cause, Progress, Supervisor};
+use supervisor::{CancelToken, Progress};
 use trace::numbers::bytes;
 use trace::text;
 
-use crate::attempt::{Method, Outcome, Task};
-use crate::options::{Request, words};
+use crate::attempt::{Method, Outcome};
+use crate::decision::{Decision, Resources};
+use crate::options::Request;
 use crate::provable::System;
 use crate::report::{self, Row};
 
-/// The time beyond its limit in which an attempt may still report a failure. Finding a handler that hangs takes most of it.
-const GRACE: Duration = Duration::from_secs(60);
-/// The supervisor ends a proof that shows no progress for eight times as long.
-const HANDLER_TIME: Duration = Duration::from_secs(3);
-/// The least time for the search after a suspicion. A handler that hangs has used up the limit, and the search needs time to notice it too.
-const SEARCH_MIN: Duration = Duration::from_secs(10);
+/// Fewer systems run side by side if each would get less memory than this.
+const MEMORY_OF_ROW: u64 = 2 << 30;
+
+/// The time between two looks at Ctrl-C.
+const LOOK: Duration = Duration::from_millis(50);
+
+/// The outcome for a system, and the time that it has taken.
+type Ending = (io::Result<Outcome>, Duration);
+
+/// The news from a worker, with the number of its system.
+enum News {
+    Progress(usize, Method, Progress),
+    Ended(usize, Ending),
+}
 
 pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
-    let series = Series { request, begun: Instant::now(), cancel: CancelToken::default() };
-    lab::listen_for_interrupts(&series.cancel);
+    let series = Series::new(request, console.width);
+    lab::listen_for_interrupts(&series.interrupt);
 
-    let mut rows: Vec<Row<'_>> = Vec::new();
-    for (number, system) in (1..).zip(&request.systems) {
-        let begun = Instant::now();
-        let outcome = match series.decide(system, number == request.systems.len(), console) {
-            Ok(outcome) => outcome,
-            Err(error) => {
-                console.error(format_args!("cannot run the proof in a process of its own: {error}"));
-                return ExitCode::Internal;
+    let rows = thread::scope(|scope| {
+        let (sender, receiver) = mpsc::channel();
+        for _ in 0..series.workers {
+            let sender = sender.clone();
+            let series = &series;
+            scope.spawn(move || series.work(&sender));
+        }
+        drop(sender);
+
+        let rows = series.print_rows(&receiver, console);
+        series.cancel_from(0);
+        rows
+    });
+
+    match rows {
+        Ok(rows) => {
+            if series.failures.load(Ordering::Relaxed) > 1 {
+                restore_trace(&rows, console);
             }
-        };
-
-        let row = Row { system, outcome, elapsed: begun.elapsed() };
-        if let Some(code) = row.print_error(console) {
-            return code;
+            report::conclude(request, &rows, series.begun.elapsed(), console)
         }
-        if !request.json {
-            // The conclusion reports a closed output.
-            let _reader_is_gone = console.print(&row.lines(console.width));
-        }
+        Err(code) => code,
+    }
+}
 
-        let is_last = row.ends_list();
-        rows.push(row);
-        if is_last {
-            break;
+/// Saves the trace of the reported failure again, since that of a later system may have replaced it.
+fn restore_trace(rows: &[Row<'_>], console: &mut Console<'_>) {
+    let Some(Outcome::Failed(answer)) = rows.last().map(|row| &row.outcome) else { return };
+    for found in &answer.found {
+        if let Some(Err(error)) = found.saved.as_ref().map(|path| found.trace.save(&console.here.join(path)))
+        {
+            console.error(error);
         }
     }
-    report::conclude(request, &rows, console)
 }
 
 struct Series<'a> {
     request: &'a Request,
     begun: Instant,
-    cancel: CancelToken,
+    workers: usize,
+    /// The share of each worker.
+    resources: Resources,
+    interrupt: CancelToken,
+    /// One for each system.
+    cancels: Vec<CancelToken>,
+    /// The number of the first system that no worker has taken.
+    next: AtomicUsize,
+    failures: AtomicUsize,
 }
 
-impl Series<'_> {
-    fn time_left(&self) -> Duration {
-        self.request.max_time.saturating_sub(self.begun.elapsed())
+impl<'a> Series<'a> {
+    fn new(request: &'a Request, width: usize) -> Self {
+        let cores = thread::available_parallelism().map_or(1, NonZero::get);
+        let memory = request.max_memory.unwrap_or_else(supervisor::default_limit);
+        let fitting = usize::try_from(memory / MEMORY_OF_ROW).unwrap_or(usize::MAX);
+        let workers = cores.min(fitting).min(request.systems.len()).max(1);
+
+        Self {
+            request,
+            begun: Instant::now(),
+            workers,
+            resources: Resources { threads: cores / workers, memory: memory / workers as u64, width },
+            interrupt: CancelToken::default(),
+            cancels: request.systems.iter().map(|_| CancelToken::default()).collect(),
+            next: AtomicUsize::new(0),
+            failures: AtomicUsize::new(0),
+        }
     }
 
-    fn decide(&self, system: &System, is_last: bool, console: &Console<'_>) -> io::Result<Outcome> {
-        // A system that is too large must leave time for the others.
-        let share = || if is_last { self.time_left() } else { self.time_left() / 2 };
-
-        let time = share();
-        let outcome = self.attempt(system, Method::Superset, time / 10 * 9, console)?;
-        let time = match outcome {
-            Outcome::Suspected(_) => share().max(SEARCH_MIN),
-            Outcome::Stopped { .. } if self.cancel.is_canceled() => return Ok(outcome),
-            // Endless states must not hide a shallow bug.
-            Outcome::Stopped { .. } => time / 10,
-            _ => return Ok(outcome),
-        };
-
-        Ok(match self.attempt(system, Method::ReducedSearch, time, console)? {
-            failed @ Outcome::Failed(_) => failed,
-            // A search has only so many crashes.
-            proved @ Outcome::Proved(_) if !system.has_crashes() => proved,
-            canceled if self.cancel.is_canceled() => canceled,
-            _ => outcome,
-        })
+    fn cancel_from(&self, number: usize) {
+        self.cancels[number..].iter().for_each(CancelToken::cancel);
     }
 
-    fn attempt(
+    /// Returns the time that an attempt may take. A system that is too large must leave time for those that wait.
+    fn share_of_time(&self) -> Duration {
+        let left = self.request.max_time.saturating_sub(self.begun.elapsed());
+        let has_waiting = self.next.load(Ordering::Relaxed) < self.request.systems.len();
+        if has_waiting { left / 2 } else { left }
+    }
+
+    /// Decides one system after another.
+    fn work(&self, sender: &Sender<News>) {
+        loop {
+            let number = self.next.fetch_add(1, Ordering::Relaxed);
+            let Some(system) = self.request.systems.get(number) else { return };
+
+            let updates = sender.clone();
+            let decision = Decision {
+                request: self.request,
+                system,
+                resources: self.resources,
+                cancel: &self.cancels[number],
+                share_of_time: &|| self.share_of_time(),
+                progress: Arc::new(move |method, now| _ = updates.send(News::Progress(number, method, now))),
+            };
+
+            let begun = Instant::now();
+            let outcome = decision.decide();
+            if matches!(outcome, Ok(Outcome::Failed(_))) {
+                self.failures.fetch_add(1, Ordering::Relaxed);
+                self.cancel_from(number + 1);
+            }
+            let _list_has_ended = sender.send(News::Ended(number, (outcome, begun.elapsed())));
+        }
+    }
+
+    /// Prints each row as soon as those before it are printed. Returns the exit code as an error if there is nothing to conclude.
+    fn print_rows(&self, news: &Receiver<News>, console: &mut Console<'_>) -> Result<Vec<Row<'a>>, ExitCode> {
+        let mut ended = BTreeMap::new();
+        let mut rows = Vec::new();
+        for (number, system) in self.request.systems.iter().enumerate() {
+            let (outcome, elapsed) = self.wait_for(number, news, &mut ended, console);
+            let outcome = outcome.map_err(|error| {
+                console.error(format_args!("cannot run the proof in a process of its own: {error}"));
+                ExitCode::Internal
+            })?;
+
+            let row = Row { system, outcome, elapsed };
+            if let Some(code) = row.print_error(console) {
+                return Err(code);
+            }
+            if !self.request.json {
+                // The conclusion reports a closed output.
+                let _reader_is_gone = console.print(&row.lines(console.width));
+            }
+
+            let is_last = row.ends_list();
+            rows.push(row);
+            if is_last {
+                break;
+            }
+        }
+        Ok(rows)
+    }
+
+    /// Shows the progress of a system until it has ended. It keeps the results of later ones.
+    fn wait_for(
         &self,
-        system: &System,
-        method: Method,
-        time: Duration,
+        number: usize,
+        news: &Receiver<News>,
+        ended: &mut BTreeMap<usize, Ending>,
         console: &Console<'_>,
-    ) -> io::Result<Outcome> {
-        let stopped = |code| Ok(Outcome::stopped(code));
-        if self.cancel.is_canceled() {
-            return stopped(ExitCode::Canceled);
-        }
-        if time.is_zero() {
-            return stopped(ExitCode::BudgetSpent);
-        }
-
-        let mut command = Command::new(env::current_exe()?);
-        command.args(words(&system.arguments)).args(&self.request.passed_on);
-        command.args([
-            "--strategy",
-            "bfs",
-            "--reduce",
-            "--max-time",
-            &format!("{}ms", time.as_millis().max(1)),
-        ]);
-        if console.width != text::UNCUT {
-            command.env("COLUMNS", console.width.to_string());
-        }
-
-        let task = Task { method, command: self.request.command("prove", &system.arguments) };
+    ) -> Ending {
         let line = console.progress.then(LiveLine::start);
-        let mut supervisor = Supervisor {
-            request: serde_json::to_string(&task)?,
-            time: Some(time.saturating_add(GRACE)),
-            cancel: self.cancel.clone(),
-            progress: line
-                .as_ref()
-                .map(|line| line.callback_with(progress_text(system, method, console.width))),
-            ..Supervisor::default()
-        };
-        if method == Method::Superset {
-            supervisor.max_runs = 1;
-            supervisor.handler_time = HANDLER_TIME;
-        }
+        loop {
+            if let Some(ending) = ended.remove(&number) {
+                return ending;
+            }
+            if self.interrupt.is_canceled() {
+                self.cancel_from(0);
+            }
 
-        let supervised = supervisor.run(&mut command)?;
-        let death = match supervised.result {
-            Err(death) => death,
-            Ok(bytes) => match (serde_json::from_slice(&bytes)?, supervised.unrepeated) {
-                // Code that dies in only one of two runs is not deterministic.
-                (Outcome::Proved(_), Some(death)) => death,
-                (outcome, _) => return Ok(outcome),
-            },
-        };
-        match death.cause {
-            _ if self.cancel.is_canceled() => stopped(ExitCode::Canceled),
-            Cause::TimeOver(_) => stopped(ExitCode::BudgetSpent),
-            cause => Ok(Outcome::Suspected(format!("the code {cause}"))),
+            match (news.recv_timeout(LOOK), &line) {
+                (Ok(News::Ended(other, ending)), _) => _ = ended.insert(other, ending),
+                (Ok(News::Progress(other, method, progress)), Some(line)) if other == number => {
+                    line.show(progress_text(&self.request.systems[number], method, &progress, console.width));
+                }
+                (Err(RecvTimeoutError::Disconnected), _) => {
+                    return (Err(io::Error::other("its supervisor has panicked")), Duration::ZERO);
+                }
+                _ => {}
+            }
         }
     }
 }
 
-fn progress_text(system: &System, method: Method, width: usize) -> impl Fn(&Progress) -> String + use<> {
-    let title = system.title.clone();
+fn progress_text(system: &System, method: Method, progress: &Progress, width: usize) -> String {
     let verb = if method == Method::Superset { "proving" } else { "searching" };
-
-    move |progress| {
-        let numbers = format!(" ({} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
-        let room = width.saturating_sub(numbers.len());
-        text::fit(&format!("{verb:9} {title}"), room) + &numbers
-    }
+    let numbers = format!(" ({} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
+    let room = width.saturating_sub(numbers.len());
+    text::fit(&format!("{verb:9} {}", system.title), room) + &numbers
 }

@@ -6,7 +6,7 @@ use child::Process;
 use child::job::Job;
 use explainer::Found;
 use framework::testing::Lab;
-use search::{Start, Status, Syntax};
+use search::{Report, Results, Search, Settings, Start, Strategy, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::titles::Names;
@@ -43,32 +43,60 @@ impl Prepared {
         Ok(Self { request, job })
     }
 
-    /// Runs the job from a start, and returns the exit code and the missed goals. It reports only a failure, without the numbers of the search.
-    pub fn run(
+    /// Searches this system alone, with `auto` and without checks of liveness. Returns its report and its exit code, and prints nothing.
+    ///
+    /// # Errors
+    ///
+    /// With the reason why the options do not combine.
+    pub fn search_safety(&self) -> Result<(Report, ExitCode), String> {
+        let mut query = self.job.complete_query()?;
+        query.strategy = Strategy::Auto;
+        query.guidance = query.guidance.without_healing();
+
+        let report = query.run(&self.job.setup.scenario.system).map_err(|error| error.to_string())?;
+        let code = conclusion_code(&report);
+        Ok((report, code))
+    }
+
+    /// Reports a failure without the numbers of its search, and returns its exit code. Its trace is in `found`, also for `--json`.
+    pub fn report(
         &self,
         lab: &dyn Lab,
-        start: &dyn Start,
+        failure: Results,
         console: &mut Console<'_>,
         found: &mut Vec<Found>,
-    ) -> (ExitCode, Vec<String>) {
+    ) -> ExitCode {
         let Self { request, job } = self;
-        let mut answer = match job.run(start, &Systems { lab, request, job }, false) {
+        let mut answer = match job.run(&Searched(failure), &Systems { lab, request, job }, false) {
             Ok(answer) => answer,
             Err(error) => {
                 console.error(error);
-                return (ExitCode::Internal, Vec::new());
+                return ExitCode::Internal;
             }
         };
-        if answer.report.failures().next().is_none() {
-            let missed = answer.report.obligations.iter().filter(|it| it.status == Status::Missed);
-            return (conclusion_code(&answer.report), missed.map(|it| it.name.clone()).collect());
-        }
 
         let names = Names::of_lab(lab);
         answer.record_names(names);
         let summary = job.summary(&answer, &answer.query, Syntax::Flags, names).without_scope();
 
         let _noted = job.query.settings.supervision.note_text(Activity::Report, "the report");
-        (Output { request, job, answer: &answer, summary: &summary }.write(console, found), Vec::new())
+        let output = Output { request, job, answer: &answer, summary: &summary };
+        let code = output.write(console, found);
+
+        let trace = answer.findings.first().and_then(|finding| finding.trace.clone());
+        if let Some(trace) = trace.filter(|_| request.json) {
+            let saved = output.path(&trace.verdict.kind, console).map(|path| console.relative(&path));
+            found.push(Found { report: Vec::new(), trace, saved });
+        }
+        code
+    }
+}
+
+/// Stands for a search that has already found a failure.
+struct Searched(Results);
+
+impl Start for Searched {
+    fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
+        self.0.clone()
     }
 }

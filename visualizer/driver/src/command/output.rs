@@ -157,7 +157,7 @@ impl<'a> Output<'a> {
     }
 
     /// Returns the path that the user chose, or one in the folder of failing traces.
-    fn path(&self, kind: &str, console: &Console<'_>) -> Option<PathBuf> {
+    pub(super) fn path(&self, kind: &str, console: &Console<'_>) -> Option<PathBuf> {
         match &self.request.trace {
             Some(path) => Some(console.here.join(path)),
             None => {
