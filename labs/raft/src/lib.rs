@@ -26,6 +26,9 @@ mod leased;
 pub mod predicates;
 #[path = "../course/preset.rs"]
 mod preset;
+#[doc(hidden)]
+#[path = "../course/small.rs"]
+pub mod small;
 
 pub use admin::{
     AdminClient, AdminCommand, AdminParser, AdminReply, AdminRequest, AdminResponse, AdminWorkload,

@@ -15,6 +15,7 @@ use prover::Problem;
 use raft::Reconfigurable;
 
 pub use terms::{Bounds, problem};
+pub use watched::Watched;
 
 const EXAMPLES: &str = "Examples:
   cargo lab prove raft --part 8                           # a list of systems
@@ -25,7 +26,7 @@ const HELP: [(&str, &str); 9] = [
     ("part", "The part: 2, 3, 4 or 8. Alone, it proves several systems"),
     ("servers", "Number of servers at the start; 3 by default"),
     ("clients", "Number of clients; 1, or 0 in parts 2 and 8"),
-    ("workload", "The commands of each client; by default `PUT:k:%a`, where `%a` is its name"),
+    ("workload", "The commands of each client; by default `APPEND:k:%a`, where `%a` is its name"),
     ("spare", "Number of servers that join; inferred from `--admin`"),
     ("steps", "Also prove the step invariants; true by default"),
     ("durable", "Prove that term, vote and log are persisted; by default from part 4 on, never in part 2"),
@@ -63,7 +64,12 @@ impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
     }
 
     fn goals(&self, job: &Job) -> Vec<Predicate> {
-        terms::changes::<D::Server>(&job.lab_options)
+        let of_lab = job.query.reachable.clone();
+        // The goals of a proof cannot see the servers of part 9.
+        if job.lab_options.own("lease") == Ok(true) {
+            return of_lab;
+        }
+        terms::goals::<D::Server>(of_lab, &job.lab_options, bound(job, "max-log"))
     }
 
     fn problem(&self, job: &Job) -> Result<Problem, String> {
@@ -72,10 +78,11 @@ impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
             return Err("leases".to_owned());
         }
 
-        let bound = |name| job.bounds.iter().find(|(bound, _)| bound.name == name).map(|(_, max)| *max);
         let bounds = Bounds {
-            max_term: bound("max-term").and_then(|term| term.try_into().ok()).ok_or("unbounded terms")?,
-            max_log: bound("max-log"),
+            max_term: bound(job, "max-term")
+                .and_then(|term| term.try_into().ok())
+                .ok_or("unbounded terms")?,
+            max_log: bound(job, "max-log"),
             has_crashes: job.query.settings.faults.max_crashes() > 0,
         };
 
@@ -83,4 +90,8 @@ impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
         problem.scenario.system.set_links(job.setup.scenario.system.links());
         Ok(problem)
     }
+}
+
+fn bound(job: &Job, name: &str) -> Option<u64> {
+    job.bounds.iter().find(|(bound, _)| bound.name == name).map(|(_, max)| *max)
 }

@@ -1,43 +1,15 @@
-//! The systems that each part proves, the defaults of a system that the user describes, and their titles.
+//! The options and the titles of the systems to prove: those of a part's list, or one that the user describes.
 
 use std::collections::BTreeSet;
 
 use framework::Address;
 use framework::testing::{CommandParser, LabOptions};
 use prove::{Arguments, System};
+use raft::small::{APPEND, LISTS, SmallSystem};
 use raft::{AdminCommand, AdminParser, Raft};
 use trace::numbers::counted;
 
-/// The list of each part. Each row has the options that differ from the defaults.
-const LISTS: [(&str, &[&str]); 4] = [
-    ("2", &["max-term=2", "servers=4", "max-term=4", "servers=5"]),
-    (
-        "3",
-        &[
-            "max-term=1",
-            "servers=4 max-term=1",
-            "servers=5 max-term=1",
-            "clients=2 max-term=1",
-            "max-term=2",
-            "max-term=3 max-log=2",
-        ],
-    ),
-    ("4", &["servers=1", "clients=0", "max-term=1", "max-log=2", "max-term=3 max-log=2"]),
-    (
-        "8",
-        &[
-            "servers=1 max-term=3",
-            "servers=1 clients=1",
-            "servers=2",
-            "servers=2 crashes=2",
-            "admin=LEARN:4;LEARN:5;CHANGE:3,4,5 max-term=1",
-            "servers=3",
-        ],
-    ),
-];
-
 const PARTS: &str = "2 (elections), 3 (replication), 4 (persistence) or 8 (membership)";
-const WORKLOAD: &str = "PUT:k:%a";
 /// No proof gets anywhere near it.
 const TERM_MAX: u64 = 1000;
 
@@ -67,11 +39,33 @@ pub(crate) fn systems(given: &Arguments) -> Result<Vec<System>, String> {
     if given.keys().any(|name| name != "part") {
         return Ok(vec![system(part, given)?]);
     }
-    let options = |row: &str| {
-        let pairs = row.split(' ').filter_map(|option| option.split_once('='));
-        pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
-    };
-    rows.iter().map(|row| system(part, &options(row))).collect()
+    rows.iter().map(|row| listed(part, row)).collect()
+}
+
+/// Returns a row of a part's list.
+fn listed(part: &str, row: &SmallSystem) -> Result<System, String> {
+    let admins = Vec::from_iter(row.admins.iter().map(|commands| commands.join(";")));
+    let flag = |is_on: bool| is_on.then(|| "true".to_owned());
+    let options = [
+        ("servers", Some(row.voters.to_string())),
+        ("spare", (row.spare > 0).then(|| row.spare.to_string())),
+        ("admin", (!admins.is_empty()).then(|| admins.join("|"))),
+        ("clients", Some(row.clients.to_string())),
+        ("workload", (row.clients > 0).then(|| row.workload.join(","))),
+        ("snapshot-every", row.snapshot_every.map(|every| every.to_string())),
+        ("read-index", flag(row.read_index)),
+        ("pre-vote", flag(row.pre_vote)),
+        ("check-quorum", flag(row.check_quorum)),
+        ("crashes", (row.crashes > 0).then(|| row.crashes.to_string())),
+        ("max-term", Some(row.max_term.to_string())),
+        ("max-log", row.max_log.map(|max| max.to_string())),
+    ];
+    let given = options.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)));
+
+    // A server can ignore the option of a part that it lacks, but not a command.
+    let has_transfer = admins.iter().any(|commands| commands.contains("TRANSFER"));
+    let needs = has_transfer.then_some("leadership transfer (part 7)");
+    Ok(System { needs, ..system(part, &given.collect())? })
 }
 
 /// Returns the value of an option. The lab reports one that is not a number.
@@ -119,16 +113,21 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
 
     // A leader may append every copy of a request, so logs need a bound.
     if number(&all, "clients") > 0 {
-        default(&mut all, "workload", WORKLOAD);
+        default(&mut all, "workload", APPEND);
         let entries = entries(&all, &commands);
         default(&mut all, "max-log", entries);
     }
-    Ok(System { title: title(&all, &commands), left_out: left_out(part, &all, &commands), arguments: all })
+    Ok(System {
+        title: title(&all, &commands),
+        left_out: left_out(part, &all, &commands),
+        needs: None,
+        arguments: all,
+    })
 }
 
 fn left_out(part: &str, all: &Arguments, commands: &[AdminCommand]) -> Vec<&'static str> {
     let is = |name: &str, value: &str| all.get(name).is_some_and(|given| given == value);
-    let has_sequences = all.contains_key("admin") || all.get("workload").is_some_and(|it| it != WORKLOAD);
+    let has_sequences = all.contains_key("admin") || all.get("workload").is_some_and(|it| it != APPEND);
     let is_transfer = |command: &AdminCommand| matches!(command, AdminCommand::TransferLeadership(_));
     let longest_log =
         if all.contains_key("max-log") { number(all, "max-log") } else { entries(all, commands) };
@@ -181,7 +180,7 @@ fn title(all: &Arguments, commands: &[AdminCommand]) -> String {
         None => vec![counted(servers, "server")],
     };
     if let clients @ 1.. = number(all, "clients") {
-        let workload = all.get("workload").filter(|workload| *workload != WORKLOAD);
+        let workload = all.get("workload").filter(|workload| *workload != APPEND);
         parts
             .push(counted(clients, "client") + &workload.map(|it| format!(" with {it}")).unwrap_or_default());
     }

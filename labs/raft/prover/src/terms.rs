@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use framework::testing::{AnyNode, CommandParser, LabOptions, Predicate, guard};
+use framework::testing::{AnyNode, CommandParser, LabOptions, Predicate, View, guard};
 use framework::{Address, Node};
 use prover::{Problem, Protocol, Reads, Standing};
 use raft::{AdminCommand, AdminParser, Inspect, Raft, Reconfigurable, Role};
@@ -34,7 +34,7 @@ pub fn problem<D: Reconfigurable + Default>(
     bounds: Bounds,
 ) -> Result<Problem, String> {
     let mut scenario = Raft::scenario_of(&Watching(design), options)?;
-    scenario.goals.extend(changes::<Watched<D::Server>>(options));
+    scenario.goals = goals::<Watched<D::Server>>(scenario.goals, options, bounds.max_log);
 
     let needs_log = Raft::part_of(options)? != Some(2);
     let terms = Terms::<D::Server> { needs_log, max_log: bounds.max_log, server: PhantomData };
@@ -46,8 +46,25 @@ pub fn problem<D: Reconfigurable + Default>(
     })
 }
 
+/// Returns the goals that show that the work of a system fits into its bounds.
+pub(crate) fn goals<N: Node + Inspect>(
+    of_lab: Vec<Predicate>,
+    options: &LabOptions,
+    max_log: Option<u64>,
+) -> Vec<Predicate> {
+    // In the scenario of Figure 8, clients compete for the one index, so they cannot all finish.
+    let clients = options.clients.unwrap_or_default();
+    let work = if max_log.is_some_and(|max| max < clients.into()) {
+        let has_committed = |view: &View<'_>| view.nodes::<N>().any(|(_, server)| server.commit_index() > 0);
+        vec![Predicate::holds("an entry is committed", has_committed)]
+    } else {
+        of_lab
+    };
+    [work, changes::<N>(options)].concat()
+}
+
 /// Returns a goal for each change of the voters. An administrator is also done if its change was refused.
-pub(crate) fn changes<N: Node + Inspect>(options: &LabOptions) -> Vec<Predicate> {
+fn changes<N: Node + Inspect>(options: &LabOptions) -> Vec<Predicate> {
     let first = BTreeSet::from_iter((1..=options.servers.unwrap_or(3)).map(Address::server));
     let mut goals = Vec::new();
 
@@ -55,7 +72,8 @@ pub(crate) fn changes<N: Node + Inspect>(options: &LabOptions) -> Vec<Predicate>
         let mut earlier = vec![first.clone()];
         for command in admin.split(';').filter_map(|text| AdminParser.command(text.trim()).ok()) {
             let AdminCommand::ChangeMembership { voters, .. } = command else { continue };
-            let Some(previous) = earlier.last().filter(|previous| **previous != voters) else { continue };
+            let is_change = |previous: &&BTreeSet<Address>| **previous != voters && !voters.is_empty();
+            let Some(previous) = earlier.last().filter(is_change) else { continue };
 
             // Only the joint configuration shows a return to earlier voters.
             let outgoing = if earlier.contains(&voters) { previous.clone() } else { BTreeSet::new() };

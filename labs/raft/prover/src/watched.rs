@@ -28,7 +28,8 @@ pub(crate) enum Facet {
     Store,
 }
 
-pub(crate) struct Watched<N> {
+/// A server that records what is read of it.
+pub struct Watched<N> {
     server: N,
     pub(crate) reads: Reads,
 }

@@ -94,13 +94,13 @@ fn is_not_falsely_proved<D: Reconfigurable + Default + Copy>(design: D) {
     }
 }
 
-/// Proves a system, and searches it for a violation or a state outside the superset. Returns the unreachable goals.
+/// Proves a system, and searches it for a violation or a state or a step outside the superset. Returns the unreachable goals.
 fn audit(problem: &Problem, mut query: Query, start: &State, max_states: usize) -> Result<Vec<String>, Stop> {
     let mut may_continue = |states| states < max_states;
     let mut prover = Prover::new(problem, &mut may_continue);
     let proof = prover.prove()?;
     let unreachable = proof.unreachable.clone();
-    query.settings.invariants.push(prover.audit(proof));
+    prover.audit(proof, &mut query.settings);
 
     for strategy in [Strategy::Bfs, Strategy::Guided] {
         query.strategy = strategy;

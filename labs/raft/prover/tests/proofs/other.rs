@@ -5,15 +5,18 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clientserver::KvStore;
-use framework::testing::{Bound, ContextOf, Lab, LabOption, LabOptions, Predicate, Scenario};
+use framework::testing::{
+    Bound, ContextOf, Guidance, Lab, LabOption, LabOptions, Predicate, Scenario, System,
+};
 use framework::{Address, Durable, Node};
-use raft::predicates::term_above;
+use raft::predicates::{Group, term_above};
 use raft::{Configuration, Design, EntryView, Inspect, Options, Raft, Reconfigurable, Role, SnapshotView};
 use raft_variants::{Variant, VariantAdmin, VariantClient, VariantServer};
 use serde::{Deserialize, Serialize};
 
 pub(crate) const DESIGN: &str = "PROOF_DESIGN";
-/// With `abort@2`, a leader aborts if its log has two entries when it is asked to change the voters.
+/// With `abort@2`, a leader aborts if its log has two entries when it is asked to change the voters. With `unwritten` or `ignored`, servers
+/// lack leadership transfer.
 pub(crate) const TRAP: &str = "PROOF_TRAP";
 
 #[derive(Clone, Copy)]
@@ -79,6 +82,10 @@ impl Lab for OtherLab {
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
         Raft::scenario_of(&Other::default(), options)
     }
+    fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
+        let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        Group::<Rigged>::of(system).with_members(members).guidance()
+    }
 }
 
 pub(crate) fn index_above<N: Node + Inspect>(max: u64) -> Predicate {
@@ -119,7 +126,13 @@ impl Node for Rigged {
                 _ => {}
             }
         }
-        self.0.on_message(from, message, ctx);
+
+        let is_transfer = || format!("{message:?}").contains("TransferLeadership");
+        match SET.as_str() {
+            "unwritten" if is_transfer() => panic!("{}: part 7", portable::TODO),
+            "ignored" if is_transfer() => {}
+            _ => self.0.on_message(from, message, ctx),
+        }
     }
 
     fn on_timer(&mut self, timer: Self::Timer, ctx: &mut ContextOf<Self>) {
