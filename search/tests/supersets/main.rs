@@ -7,7 +7,7 @@ use std::time::Duration;
 use allocator as _;
 use framework::testing::{ContextOf, Event, Links, Outcome, Predicate, StepPredicate, View};
 use framework::{Address, Node};
-use prover::{Problem, Prover, Stop};
+use prover::{Growth, Problem, Prover, Stop};
 use search::{Query, Random, Settings, State, Strategy, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -211,11 +211,14 @@ fn what_the_argument_does_not_cover_is_refused() {
     assert_eq!(refusal(&large.problem()), "more than 12 nodes");
 }
 
-/// A client that never stops counting its timeouts, so its states are unbounded.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// A client that counts its timeouts. Its states are unbounded, unless the count wraps around.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Counter {
     count: u64,
     ballast: String,
+    wraps_at: Option<u64>,
+    /// Whether each timeout sets one timer too many.
+    leaks_timers: bool,
 }
 
 impl Node for Counter {
@@ -229,8 +232,11 @@ impl Node for Counter {
     fn on_message(&mut self, _: Address, _: Message, _: &mut ContextOf<Self>) {}
 
     fn on_timer(&mut self, (): (), ctx: &mut ContextOf<Self>) {
-        self.count += 1;
+        self.count = (self.count + 1) % self.wraps_at.unwrap_or(u64::MAX);
         Node::init(self, ctx);
+        if self.leaks_timers {
+            Node::init(self, ctx);
+        }
     }
 }
 
@@ -239,7 +245,7 @@ impl Node for Counter {
 fn the_caller_is_asked_sooner_if_states_are_large() {
     let states_at_first_call = |bytes| {
         let mut problem = Rules::new(0).problem();
-        let counter = Counter { count: 0, ballast: "x".repeat(bytes) };
+        let counter = Counter { ballast: "x".repeat(bytes), ..Counter::default() };
         problem.scenario.system.add(Address::client(2), counter).unwrap();
 
         let mut states = 0;
@@ -255,4 +261,25 @@ fn the_caller_is_asked_sooner_if_states_are_large() {
     let small = states_at_first_call(0);
     let large = states_at_first_call(200_000);
     assert!(large * 10 < small, "{large} large states, {small} small ones");
+}
+
+#[test]
+fn many_states_are_blamed_on_their_cause() {
+    let growth = |counter: Counter| {
+        let mut problem = Rules::new(0).problem();
+        problem.scenario.system.add(Address::client(2), counter).unwrap();
+
+        let mut budget = budget();
+        let mut prover = Prover::new(&problem, &mut budget);
+        let _whatever_it_says = prover.prove();
+        prover.growth()
+    };
+
+    assert_eq!(growth(Counter::default()), Some(Growth::Growing("count".to_owned())));
+    let bounded = growth(Counter { wraps_at: Some(20), ..Counter::default() });
+    assert_eq!(bounded, Some(Growth::Bounded("count".to_owned(), 20)));
+    assert_eq!(growth(Counter { wraps_at: Some(3), ..Counter::default() }), None);
+
+    let leaking = growth(Counter { wraps_at: Some(1), leaks_timers: true, ..Counter::default() });
+    assert!(matches!(leaking, Some(Growth::Timers(_))), "{leaking:?}");
 }

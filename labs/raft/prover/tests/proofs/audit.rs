@@ -1,13 +1,13 @@
 //! The engine, with the real network and in its own order, must find nothing that a proof has missed.
 
-use framework::testing::{Event, Guidance, Lab, LabOptions, variants};
+use framework::testing::{Event, Guidance, Lab, LabOptions, StepPredicate, View, variants};
 use libtest_mimic::Trial;
 use prover::{Problem, Prover, Stop};
 use raft::predicates::{describe_shape, term_above};
-use raft::{Handout, Raft, Reconfigurable};
-use raft_prover::Bounds;
+use raft::{Handout, Inspect, Raft, RaftServer, Reconfigurable};
+use raft_prover::{Bounds, Watched};
 use raft_variants::Flaw;
-use search::{Query, State, Strategy, Verdict};
+use search::{Query, Random, Settings, State, Strategy, Verdict};
 
 use crate::other::{Other, index_above};
 use crate::trial;
@@ -38,6 +38,9 @@ const LARGE: Case = Case { admin: "LEARN:4;CHANGE:1,2,4", effort: 100_000, ..ELE
 /// A bug can make the states of a node endless.
 const STATES_OF_BUG: usize = 10_000;
 
+/// For each small case.
+const FORBIDDEN_STEPS: usize = 10;
+
 /// Without `--include-ignored`, one in so many of the other designs and of the flaws is audited.
 const SAMPLED: usize = 3;
 
@@ -47,6 +50,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     let mut trials = vec![
         trial("audit::reference", || is_proved(Handout, &SMALL)),
         trial("audit::reference_large", || is_proved(Handout, &[LARGE])),
+        trial("audit::a_real_step_cannot_be_forbidden", real_steps_cannot_be_forbidden),
         // `tests/bugs` runs it with each seeded bug.
         trial("audit::seeded_bug", || is_not_falsely_proved(Handout)).with_ignored_flag(true),
     ];
@@ -92,6 +96,62 @@ fn is_not_falsely_proved<D: Reconfigurable + Default + Copy>(design: D) {
         }
         assert!(!matches!(result, Err(Stop::Unsupported(_) | Stop::ReadsTooMuch(_))), "{case:?}: {result:?}");
     }
+}
+
+/// Declares the last step of random executions wrong, beside the states that the other servers have then. No proof may succeed.
+fn real_steps_cannot_be_forbidden() {
+    let mut random = Random::new(0);
+    for case in SMALL {
+        let (problem, query, _) = set_up(Handout, case);
+        for _ in 0..FORBIDDEN_STEPS {
+            let (before, event) = last_step(&problem, &query.settings, &mut random);
+            let standings = standings(&before.view());
+            let description = format!("{case:?}: {event:?} in {standings:?}");
+
+            let mut problem = problem.clone();
+            problem.scenario.invariants.clear();
+            problem.scenario.step_invariants = vec![StepPredicate::new("forbidden", move |step| {
+                (*step.event != event || self::standings(step.before) != standings).into()
+            })];
+            let stop = Prover::new(&problem, &mut |_| true).prove().err();
+            assert!(matches!(stop, Some(Stop::Suspected(_))), "{description}: {stop:?}");
+        }
+    }
+}
+
+/// Returns the term, the last index and the commit index of each server.
+fn standings(view: &View<'_>) -> Vec<[u64; 3]> {
+    let servers = view.nodes::<Watched<RaftServer>>();
+    servers.map(|(_, it)| [it.current_term(), it.last_index(), it.commit_index()]).collect()
+}
+
+/// Walks within the bounds of a problem, and returns the last step that changes the standing of a server.
+fn last_step(problem: &Problem, settings: &Settings, random: &mut Random) -> (State, Event) {
+    let is_within = |state: &State| {
+        let standing = |node| problem.protocol.standing(state.view().any_node(node)?);
+        state
+            .addresses()
+            .iter()
+            .filter_map(|node| standing(*node))
+            .all(|it| !it.is_pruned && it.round <= problem.max_round)
+    };
+
+    let mut state = State::initial(&problem.scenario.system).expect("the nodes start");
+    let mut last = None;
+    for _ in 0..50 + random.below(400) {
+        let mut events = state.events(&settings.delivery);
+        let event = events.swap_remove(random.below(events.len()));
+        let next = state.step(&event, &settings.delivery).expect("the event is enabled");
+        if !is_within(&next) {
+            continue;
+        }
+
+        if standings(&next.view()) != standings(&state.view()) {
+            last = Some((state, event));
+        }
+        state = next;
+    }
+    last.expect("a server has timed out")
 }
 
 /// Proves a system, and searches it for a violation or a state or a step outside the superset. Returns the unreachable goals.

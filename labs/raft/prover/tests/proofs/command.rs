@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use trace::TraceFile;
 
 use crate::other::{DESIGN, TRAP};
-use crate::trial;
+use crate::{figure3, trial};
 
 /// No leader is asked for this change before its log has two entries. In the superset, one is.
 const TINY_CHANGE: &str = "--part 8 --servers 1";
@@ -17,11 +17,18 @@ pub(crate) fn trials() -> Vec<Trial> {
     let mut trials = vec![
         trial("command::every_list_is_proved_for_the_reference", lists),
         trial("command::a_leader_that_sends_before_it_saves_is_proved", unsaved_entries),
+        trial("command::a_server_that_saves_its_term_first_is_proved", term_saved_first),
         trial("command::a_violation_has_a_saved_trace", violations),
-        trial("command::limits_and_other_features_are_unknown", unknown),
+        trial("command::figure_8_has_a_trace_with_only_the_invariants_of_figure_3", figure_8),
+        trial("command::a_search_decides_the_features_that_a_superset_lacks", searched),
+        trial("command::limits_are_unknown", unknown),
         trial("command::a_proof_in_which_nothing_happens_is_no_success", vacuous),
         trial("command::bad_options_are_refused", refused),
     ];
+
+    for trap in ["unwritten", "ignored"] {
+        trials.push(trial(format!("command::{trap}_transfers_are_skipped"), move || skipped(trap)));
+    }
 
     for (trap, code) in [("panic", 14), ("hang", 15), ("abort", 17), ("flip", 30)] {
         trials.push(trial(format!("command::a_real_{trap}_is_a_failure"), move || {
@@ -79,7 +86,11 @@ fn lists() {
         assert!(rows.len() > 3, "{json}");
         for row in rows {
             let properties = row["properties"].as_array().expect("it is a list");
-            assert!(row["method"] == "superset" && properties.contains(&property.into()), "{row}");
+            let command = row["command"].as_str().expect("it is a text");
+            let needs_search =
+                ["read-index", "check-quorum", "TRANSFER"].iter().any(|it| command.contains(it));
+            assert_eq!(row["method"], if needs_search { "reduced-search" } else { "superset" }, "{row}");
+            assert!(properties.contains(&property.into()), "{row}");
         }
     }
 
@@ -92,6 +103,55 @@ fn lists() {
 fn unsaved_entries() {
     let run = Run::of(&[(DESIGN, "literal")], "--part 8 --servers 2 --crashes 2 --json");
     assert_eq!(run.json()["verdict"], "proved");
+}
+
+/// A crash between its two writes leaves a follower with the new term, and with none of the entries that it was about to commit.
+fn term_saved_first() {
+    let run = Run::of(&[(DESIGN, "etcd-like+SavesTermFirst")], "--part 4 --max-log 2 --max-time 20s --json");
+    assert_eq!(run.json()["verdict"], "proved", "{run:?}");
+}
+
+fn skipped(trap: &str) {
+    let run = Run::of(&[(DESIGN, "quiet"), (TRAP, trap)], "--part 8 --max-time 1h --json --trace t.json");
+    let json = run.json();
+    assert!(run.code == 0 && json["left_out"].to_string().contains("leadership transfer"), "{run:?}");
+    assert!(!run.folder.path().join("t.json").exists());
+
+    for row in json["systems"].as_array().expect("it is a list") {
+        let has_transfer = row["command"].to_string().contains("TRANSFER");
+        assert_eq!(row["verdict"], if has_transfer { "skipped" } else { "proved" }, "{row}");
+    }
+}
+
+fn figure_8() {
+    let options = "--part 3 --clients 2 --max-term 4 --max-log 1 --json --trace t.json";
+    let proved = Run::of(&[(DESIGN, "naive"), (figure3::SWITCH, "1")], options);
+    assert!(proved.code == 0 && proved.json()["systems"][0]["method"] == "superset", "{proved:?}");
+
+    let run = Run::of(&[(DESIGN, "naive+CountsOldTerms"), (figure3::SWITCH, "1")], options);
+    let trace = TraceFile::load(&run.folder.path().join("t.json")).expect("the trace was saved");
+    assert!(run.code == 10 && trace.verdict.name == "leader completeness", "{run:?}");
+}
+
+fn searched() {
+    for (options, scope) in [
+        ("--part 8 --servers 1 --read-index --max-term 1", "however messages are lost"),
+        ("--part 3 --servers 2 --check-quorum --max-term 1", "however messages are lost"),
+        ("--part 3 --servers 2 --links fifo --max-term 1", "on fifo links"),
+        ("--part 3 --servers 1 --lease --max-term 1", "however messages are lost"),
+    ] {
+        let run = Run::of(&[], options);
+        assert!(
+            run.code == 0 && run.text.contains("by an exhaustive search") && run.text.contains(scope),
+            "{run:?}"
+        );
+    }
+
+    let run = Run::of(&[(DESIGN, "quiet+AnyReplyConfirms")], "--part 3 --read-index");
+    assert!(run.code == 10 && run.text.starts_with("violated "), "{run:?}");
+
+    let run = Run::of(&[], "--part 4 --servers 1 --read-index --max-term 1");
+    assert!(run.code == 20 && run.text.contains("a search covers only a few crashes"), "{run:?}");
 }
 
 fn violations() {
@@ -112,11 +172,11 @@ fn violations() {
         );
 
         let trace = TraceFile::load(&run.folder.path().join("t.json")).expect("the trace was saved");
-        assert_eq!(trace.verdict.name, property);
-        assert!(
-            trace.origin.command.starts_with("cargo lab prove raft --") && trace.events().count() < 30,
-            "{run:?}"
-        );
+        assert!(trace.verdict.name == property && trace.events().count() < 30, "{run:?}");
+
+        // Later systems fail too, beside the one that is reported.
+        let last = json["systems"].as_array().and_then(|rows| rows.last()).expect("it has rows");
+        assert!(last["verdict"] == "violated" && last["command"] == trace.origin.command.as_str(), "{run:?}");
     }
 }
 
@@ -124,10 +184,7 @@ fn unknown() {
     for (options, code, reason) in [
         ("--part 8 --max-term 9 --max-time 100ms", 20, "its time ran out"),
         ("--part 8 --max-term 9 --max-memory 20M", 21, "the memory limit"),
-        ("--part 3 --links fifo", 20, "do not cover fifo links"),
-        ("--part 3 --lease", 20, "do not cover leases"),
-        ("--part 3 --read-index", 20, "`--steps false` leaves out"),
-        ("--part 3 --check-quorum", 20, "do not cover the property"),
+        ("--part 3 --read-index --max-term 9 --max-time 1s", 20, "and a search gave no answer"),
     ] {
         let run = Run::of(&[], options);
         assert!(run.code == code && run.text.starts_with("unknown ") && run.text.contains(reason), "{run:?}");
@@ -141,6 +198,9 @@ fn unknown() {
     // The search ends, but does not cover any number of crashes.
     let run = Run::of(&[(DESIGN, "quiet"), (TRAP, "panic@1")], &format!("{TINY_CHANGE} --crashes 1"));
     assert!(run.code == 20 && run.text.contains("no execution was found"), "{run:?}");
+
+    let run = Run::of(&[(DESIGN, "quiet"), (TRAP, "flip@1")], &format!("{TINY_CHANGE} --crashes 1"));
+    assert!(run.code == 20 && run.text.contains("needs deterministic code"), "{run:?}");
 
     // This design appends every copy of a request.
     let run = Run::of(&[(DESIGN, "literal")], "--servers 1 --max-term 1 --max-log 1000000 --max-memory 40M");

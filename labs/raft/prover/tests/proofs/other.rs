@@ -23,10 +23,18 @@ pub(crate) const TRAP: &str = "PROOF_TRAP";
 pub(crate) struct Other(Variant);
 
 impl Other {
+    /// Takes the name of a correct design, and perhaps after a `+` that of a flaw or a quirk.
     pub(crate) fn named(name: &str) -> Self {
-        let (base, flaw) = name.split_once('+').unwrap_or((name, "None"));
-        let (_, variant) = raft_variants::right().find(|(name, _)| *name == base).expect("the design exists");
-        Self(Variant { flaw: serde_json::from_value(flaw.into()).expect("the flaw exists"), ..variant })
+        let (base, change) = name.split_once('+').unwrap_or((name, "None"));
+        let (_, mut variant) =
+            raft_variants::right().find(|(name, _)| *name == base).expect("the design exists");
+        match serde_json::from_value(change.into()) {
+            Ok(flaw) => variant.flaw = flaw,
+            Err(_) => {
+                variant.quirk = serde_json::from_value(change.into()).expect("the flaw or quirk exists")
+            }
+        }
+        Self(variant)
     }
 }
 

@@ -19,7 +19,7 @@ use raft::{Design, Options, Reconfigurable};
 pub use client::{VariantAdmin, VariantClient};
 pub use named::{ALL, CURT, QUIRKS, QUIRKY, TIMED, right};
 pub use server::{VariantServer, WaitingServer, WaitsOut};
-pub use variant::{Flaw, Variant};
+pub use variant::{Flaw, Quirk, Variant};
 
 impl Design for Variant {
     type Server = VariantServer;

@@ -208,6 +208,9 @@ impl VariantServer {
         for (to, message) in first {
             ctx.send(to, message);
         }
+        if self.variant.quirk == Quirk::SavesTermFirst && self.saved.term > before.term {
+            ctx.persist(Saved { term: self.saved.term, vote: None, ..before.clone() });
+        }
         let late = self.has(Flaw::SavesLate);
         if self.saved != before && !late {
             ctx.persist(self.saved.clone());

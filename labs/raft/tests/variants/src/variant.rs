@@ -230,6 +230,8 @@ pub enum Quirk {
     LeadsAlone,
     /// A server asks for pre-votes when it starts. It also resets its timer.
     AsksAtStart,
+    /// A server saves a new term by itself, before it saves the rest of the handler's changes.
+    SavesTermFirst,
 }
 
 impl Quirk {
