@@ -82,6 +82,9 @@ pub struct Details {
     pub found_in: Vec<Option<Turn>>,
     /// Whether the report is that of `auto`, which [has continued](Query::falls_back) a plain search.
     pub has_fallen_back: bool,
+    /// Whether `auto` has continued this plain search, and has decided nothing more.
+    #[doc(hidden)]
+    pub has_tried_auto: bool,
     /// The number of systems that `auto` has searched; 0 for another strategy.
     #[doc(hidden)]
     pub systems: u64,

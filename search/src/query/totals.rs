@@ -74,7 +74,12 @@ impl Totals {
         } else {
             searched.visited.clone_from(&details.paces);
             searched.reduction.clone_from(&details.reduction);
+            // Only the exhaustive search says what is off, and a shallow one may follow it.
+            let mut unreduced = std::mem::take(&mut searched.remarks.unreduced);
             searched.remarks.clone_from(&details.remarks);
+            if searched.remarks.unreduced.is_empty() {
+                searched.remarks.unreduced.append(&mut unreduced);
+            }
             searched.witnesses.clone_from(&details.witnesses);
         }
         if details.reach.is_none() || searched.visited.is_empty() {

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Once, PoisonError};
+use std::time::Instant;
 
 use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
@@ -73,16 +74,19 @@ pub(crate) fn weaker_links(name: &str) {
 
 /// Prints whole lines with the test's name, since tests run side by side. `running` describes the present search.
 pub(crate) fn progress(name: String, running: Arc<Mutex<String>>, names: Names) -> ProgressCallback {
+    // A check may consist of many short searches, each with a clock of its own.
+    let begun = Instant::now();
     let last = AtomicU64::new(0);
     Arc::new(move |progress| {
-        let interval = progress.elapsed.as_secs() / INTERVAL;
-        if last.swap(interval, Ordering::Relaxed) < interval {
+        let elapsed = begun.elapsed();
+        let interval = elapsed.as_secs() / INTERVAL;
+        if last.fetch_max(interval, Ordering::Relaxed) < interval {
             // Walks report neither a depth nor their memory while they run.
             let facts = [
                 Some(counted(progress.states, "state")),
                 (progress.depth > 0).then(|| format!("depth {}", progress.depth)),
                 (progress.bytes > 0).then(|| bytes(progress.bytes)),
-                Some(seconds(progress.elapsed)),
+                Some(seconds(elapsed)),
             ];
             let line = facts.into_iter().flatten().collect::<Vec<_>>().join(", ");
             let search = names.show(&running.lock().unwrap_or_else(PoisonError::into_inner));

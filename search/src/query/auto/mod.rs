@@ -206,6 +206,7 @@ impl Query {
         let note =
             format!("breadth-first search was inconclusive after {states}, so the strategy `auto` followed");
         if !decides_more(&auto, &plain) {
+            plain.details.has_tried_auto = true;
             plain.advice.retain(|feature| *feature != Feature::Reduce);
             plain.notes.extend([note].into_iter().chain(auto.details.parts));
             plain.warnings.extend(auto.details.remarks.unreduced);

@@ -13,7 +13,7 @@ use crate::storage::visited::SHARDS;
 use crate::strategy::bfs::Bfs;
 use crate::strategy::engine::Engine;
 use crate::strategy::engine::actions::ActionUse;
-use crate::strategy::properties::{Finding, Properties};
+use crate::strategy::properties::{Changed, Finding, Properties};
 
 /// The number of states from which freeing them takes longer than waking a thread.
 const LARGE: u64 = 100_000;
@@ -74,13 +74,12 @@ fn refuse_if_lost(engine: &Engine<'_>, results: &mut Results) {
 
 /// Returns for each [sought](Config::sought) goal the least depth of a visited state that satisfies it, which spares a second search.
 ///
-/// It looks for none where that search would do more: keep its own files, or ask whether a goal needs a crash, skips a node, tells
-/// servers apart, or holds on new objects.
+/// It looks for none where that search would do more: keep its own files, or ask whether a goal needs a crash, skips a node, or holds
+/// on new objects.
 fn goal_depths(bfs: &Bfs<'_>, starts: &[State]) -> Vec<Option<u32>> {
     let Engine { settings, space, .. } = &bfs.engine;
     let is_simple = bfs.storage.is_in_memory()
         && space.faults.is_none()
-        && space.symmetry.is_none()
         && settings.faults.skippable(starts).is_empty()
         && !starts[0].has_views()
         && !settings.supervision.thorough
@@ -88,7 +87,7 @@ fn goal_depths(bfs: &Bfs<'_>, starts: &[State]) -> Vec<Option<u32>> {
     settings.sought.iter().filter(|_| is_simple).map(|goal| goal_depth(bfs, goal)).collect()
 }
 
-/// Returns `None` if no state satisfies the goal, or if it panics on the way. Its own search then explains that.
+/// Returns `None` if no state satisfies the goal, or if it panics or tells servers apart on the way. Its own search then explains that.
 fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate) -> Option<u32> {
     let Engine { settings, space, starts, pool, .. } = &bfs.engine;
     let only_goal = Settings { supervision: settings.supervision, ..Settings::default() }.goal(goal.clone());
@@ -107,7 +106,19 @@ fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate) -> Option<u32> {
                 let mut worst = None;
                 for record in records {
                     let ids = bfs.storage.shards[shard].components(record);
-                    match evaluator.check_goals(&properties, space, ids) {
+                    let finding = evaluator.check_goals(&properties, space, ids);
+                    let difference = space.symmetry.as_deref().and_then(|symmetry| {
+                        evaluator.difference(
+                            &properties,
+                            (space, symmetry),
+                            ids,
+                            Changed::Everything,
+                            finding.as_ref(),
+                        )
+                    });
+
+                    match finding {
+                        _ if difference.is_some() => return Some(false),
                         Some(Finding::Panics(..)) => return Some(false),
                         Some(_) => worst = Some(true),
                         None => {}

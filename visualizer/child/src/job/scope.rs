@@ -230,7 +230,7 @@ impl<'a> Scope<'a> {
                     format!("{claim} after up to {}", counted(depth.into(), "event"))
                 }
                 Status::UpToStates { states, .. } => {
-                    format!("{claim} in the first {}", counted(states, "state"))
+                    format!("{claim} (in the first {})", counted(states, "state"))
                 }
                 Status::Sampled if self.extent != Extent::Sample => format!("{claim} (sampled)"),
                 _ => claim,

@@ -70,6 +70,21 @@ fn no_option_hides_a_violation() {
 }
 
 #[test]
+fn symmetry_finds_each_goal_at_its_least_depth() {
+    let is_claimed_by = |server: u16| {
+        let server = Address::server(server);
+        Predicate::holds("claimed", move |view| {
+            view.node::<Replica>(server).is_some_and(|it| it.owner == Some(server))
+        })
+    };
+
+    for goal in [equal().not(), is_claimed_by(1), is_claimed_by(2)] {
+        let report = Check::new(copies(2).goal(goal)).symmetry().verbose().run();
+        assert!(report.is_ok() && report.to_string().contains("first at depth 1"), "{report}");
+    }
+}
+
+#[test]
 fn a_property_that_holds_is_established_with_each_option() {
     for option in OPTIONS {
         let report = option(Check::new(copies(1).eventually_always(equal()))).strict().run();

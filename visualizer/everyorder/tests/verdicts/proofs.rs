@@ -259,3 +259,18 @@ fn auto_gives_up_on_an_endless_queue_that_no_reduction_avoids() {
     assert!(text.contains("next: to get a proof for bounded queues, use `.capacity(2)`"), "{text}");
     assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
 }
+
+#[test]
+fn a_report_names_what_kept_a_reduction_off_at_any_limit() {
+    let whole = Predicate::holds("no gap", |view| view.nodes::<Sink>().all(|(_, sink)| !sink.has_gap));
+    let model = flow(8, &Source { last: 8, period: None, ticks: 0 }).invariant(whole);
+    let check = Check::new(model).links(Links::ReliableFifo);
+
+    for limit in [30_000, 100_000, 200_000] {
+        let text = check.clone().auto().max_states(limit).run().to_string();
+        assert!(text.contains("the partial-order reduction is off: the invariant `no gap`"), "{text}");
+    }
+
+    let text = check.default_states(30_000).run().to_string();
+    assert!(text.contains("reduction is off") && text.contains("was inconclusive too"), "{text}");
+}
