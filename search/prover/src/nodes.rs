@@ -145,6 +145,18 @@ impl Nodes {
         Some(id)
     }
 
+    /// Returns whether the restart of a node that is down leads to a state beyond the last round, and cannot be interrupted on the way.
+    pub(crate) fn restarts_beyond_last_round(&self, node: usize, local: &Local) -> bool {
+        let address = self.addresses[node];
+        let restart = Event::Restart { node: address };
+        let is_beyond = || {
+            let mut local = local.clone();
+            let is_atomic = local.apply(address, restart.transition()).is_ok_and(|it| it.crash_points == 0);
+            is_atomic && self.standing(&local).round > self.max_round
+        };
+        guard::catch(is_beyond).unwrap_or(false)
+    }
+
     /// Returns the standing of a running server, and an empty one for any other node.
     fn standing(&self, local: &Local) -> Standing {
         is_running(local).then(|| self.protocol.standing(local.node.as_ref())).flatten().unwrap_or_default()

@@ -237,20 +237,39 @@ impl<'a> Table<'a> {
             return Ok(Vec::new());
         };
 
-        // A node that is down shows no round. An interrupted handler belongs with the whole one.
-        let mut marks = self.nodes[whole.to].marks;
-        if !self.nodes.is_client(self.nodes[from].node) {
-            marks.round = marks.round.min(self.problem.max_round);
-        }
-
         let mut branches = vec![whole];
         for persist in 0..crash_points {
             let crash = self.events.add(self.event_of(event, Some(persist)));
             let effect = self.run(from, &[crash]).remove(0);
+            let marks = self.marks_of_crash(from, whole.to, &effect);
             let branch = self.add_step(from, crash, effect, marks)?;
             branches.extend(branch.map(|branch| Branch { crash: Some(persist), ..branch }));
         }
         Ok(branches)
+    }
+
+    /// Returns the marks after a crash inside a handler that would have led to `whole`. A node that is down shows no round, so it gets
+    /// that of the whole handler.
+    fn marks_of_crash(&self, from: StateId, whole: StateId, effect: &Effect) -> Marks {
+        let node = self.nodes[from].node;
+        let mut marks = self.nodes[whole].marks;
+        let silent = match effect {
+            Effect::Change { local: Some((local, _)), sent, .. } if sent.is_empty() => Some(local),
+            _ => None,
+        };
+
+        // Nobody has seen what the handler decided. The node must not pass for one that has told a client.
+        if silent.is_some() {
+            marks.decided = self.nodes[from].marks.decided;
+        }
+
+        // No message arrives beyond the last round, so only a node that has no more to say may be there. It would otherwise have
+        // forgotten its vote within the last round, and so have voted for everybody.
+        let is_out = silent.is_some_and(|local| self.nodes.restarts_beyond_last_round(node, local));
+        if !self.nodes.is_client(node) && !is_out {
+            marks.round = marks.round.min(self.problem.max_round);
+        }
+        marks
     }
 
     /// Records and checks a step, unless it changes nothing.
@@ -275,11 +294,8 @@ impl<'a> Table<'a> {
         let sender = self.nodes.addresses[node];
         let sent =
             self.events.post(sent.into_iter().map(|(to, message)| Envelope { from: sender, to, message }));
-        match self.events.get(event) {
-            Event::Crash { .. } if sent != NOTHING => marks.unsaved = sent,
-            // Nobody has seen what the handler decided. The node must not pass for one that has told a client.
-            Event::Crash { .. } => marks.decided = self.nodes[from].marks.decided,
-            _ => {}
+        if sent != NOTHING && matches!(self.events.get(event), Event::Crash { .. }) {
+            marks.unsaved = sent;
         }
 
         let to = local.map_or(Some(from), |(local, bytes)| self.nodes.add(node, marks, local, bytes));

@@ -105,9 +105,9 @@ fn unsaved_entries() {
     assert_eq!(run.json()["verdict"], "proved");
 }
 
-/// A crash between its two writes leaves a follower with the new term, and with none of the entries that it was about to commit.
+/// Its handlers write twice, so a crash inside one can leave the old term, or the new term without the entries.
 fn term_saved_first() {
-    let run = Run::of(&[(DESIGN, "etcd-like+SavesTermFirst")], "--part 4 --max-log 2 --max-time 20s --json");
+    let run = Run::of(&[(DESIGN, "quiet+SavesTermFirst")], "--part 4 --max-log 2 --max-time 20s --json");
     assert_eq!(run.json()["verdict"], "proved", "{run:?}");
 }
 
@@ -135,7 +135,7 @@ fn figure_8() {
 
 fn searched() {
     for (options, scope) in [
-        ("--part 8 --servers 1 --read-index --max-term 1", "however messages are lost"),
+        ("--part 8 --servers 1 --read-index", "however messages are lost"),
         ("--part 3 --servers 2 --check-quorum --max-term 1", "however messages are lost"),
         ("--part 3 --servers 2 --links fifo --max-term 1", "on fifo links"),
         ("--part 3 --servers 1 --lease --max-term 1", "however messages are lost"),
