@@ -75,6 +75,7 @@ const PART_3: &[SmallSystem] = &[
     SmallSystem { max_term: 3, max_log: Some(2), ..COMMAND },
     SmallSystem { clients: 2, max_log: Some(3), ..COMMAND },
     FIGURE_8,
+    SmallSystem { clients: 2, max_term: 3, max_log: Some(2), ..COMMAND },
 ];
 
 const RESTARTS: SmallSystem = SmallSystem { crashes: 2, ..COMMAND };
@@ -125,6 +126,9 @@ pub const TWO_ADMINISTRATORS: SmallSystem =
 const EXCHANGE: SmallSystem =
     SmallSystem { voters: 2, spare: 1, admins: &[&["LEARN:3", "CHANGE:1,3"]], ..ELECTION };
 
+/// {1,2,3} → {1}: a majority of the voters leaves.
+const SHRINKING: SmallSystem = SmallSystem { admins: &[&["CHANGE:1"]], ..ELECTION };
+
 const PART_8: &[SmallSystem] = &[
     SmallSystem { max_term: 3, ..REPLACEMENT },
     CRASHES,
@@ -135,8 +139,9 @@ const PART_8: &[SmallSystem] = &[
     DEMOTION,
     SNAPSHOTS,
     READS,
-    SmallSystem { read_index: true, max_term: 1, ..EXCHANGE },
+    SmallSystem { read_index: true, max_term: 1, ..SHRINKING },
     SmallSystem { pre_vote: true, check_quorum: true, ..REPLACEMENT },
+    SmallSystem { check_quorum: true, max_term: 1, ..EXCHANGE },
     TRANSFER,
     TWO_ADMINISTRATORS,
     SmallSystem { admins: &[&["LEARN:3", "CHANGE:1,2,3"]], ..EXCHANGE },
@@ -144,7 +149,7 @@ const PART_8: &[SmallSystem] = &[
     SmallSystem { snapshot_every: Some(2), ..EXCHANGE },
     SmallSystem { crashes: 2, ..SNAPSHOTS },
     SmallSystem { crashes: 2, ..EXCHANGE },
-    SmallSystem { admins: &[&["CHANGE:1"]], ..ELECTION },
+    SHRINKING,
     SmallSystem { admins: &[&["CHANGE:1,2"], &["CHANGE:1,3"]], ..ELECTION },
     SmallSystem { spare: 2, admins: &[&["LEARN:4", "LEARN:5", "CHANGE:3,4,5"]], max_term: 1, ..ELECTION },
     SmallSystem { clients: 1, ..EXCHANGE },
