@@ -138,11 +138,6 @@ const PART_8: &[SmallSystem] = &[
     TWO_NEW_VOTERS,
     DEMOTION,
     SNAPSHOTS,
-    READS,
-    SmallSystem { read_index: true, max_term: 1, ..SHRINKING },
-    SmallSystem { pre_vote: true, check_quorum: true, ..REPLACEMENT },
-    SmallSystem { check_quorum: true, max_term: 1, ..EXCHANGE },
-    TRANSFER,
     TWO_ADMINISTRATORS,
     SmallSystem { admins: &[&["LEARN:3", "CHANGE:1,2,3"]], ..EXCHANGE },
     EXCHANGE,
@@ -152,8 +147,14 @@ const PART_8: &[SmallSystem] = &[
     SHRINKING,
     SmallSystem { admins: &[&["CHANGE:1,2"], &["CHANGE:1,3"]], ..ELECTION },
     SmallSystem { spare: 2, admins: &[&["LEARN:4", "LEARN:5", "CHANGE:3,4,5"]], max_term: 1, ..ELECTION },
-    SmallSystem { clients: 1, ..EXCHANGE },
     SmallSystem { spare: 1, admins: &[&["LEARN:4", "CHANGE:1,2,4"]], ..ELECTION },
+    SmallSystem { clients: 1, ..EXCHANGE },
+    // Only a search can decide these. It is slow for many designs, and must not take the time of the others.
+    READS,
+    SmallSystem { read_index: true, max_term: 1, ..SHRINKING },
+    SmallSystem { pre_vote: true, check_quorum: true, ..REPLACEMENT },
+    SmallSystem { check_quorum: true, max_term: 1, ..EXCHANGE },
+    TRANSFER,
 ];
 
 /// The parts that have proofs, with their lists.

@@ -183,7 +183,7 @@ impl Attempt<'_, '_> {
 
     fn failed(&mut self, failure: Results) -> Result<Outcome, ExitCode> {
         match &failure.verdict {
-            Verdict::HandlerPanicked(fault) if self.may_skip && fault.problem.contains(portable::TODO) => {
+            Verdict::HandlerPanicked(fault) if self.may_skip && is_unwritten(&fault.problem) => {
                 Ok(Outcome::Skipped)
             }
             _ => Err(self.search.report(self.provable.lab(), failure, self.console, self.found)),
@@ -200,6 +200,11 @@ impl Attempt<'_, '_> {
         let of_steps = scenario.step_invariants.iter().map(|it| it.name().to_owned());
         Outcome::Proved(Proved { method, properties: of_states.chain(of_steps).collect(), unreachable })
     }
+}
+
+/// Returns whether a panic is that of a `todo!` or an `unimplemented!`.
+fn is_unwritten(panic: &str) -> bool {
+    panic.contains(portable::TODO) || panic.contains("not implemented")
 }
 
 fn hint(growth: Growth) -> String {

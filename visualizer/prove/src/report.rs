@@ -75,7 +75,8 @@ impl Row<'_> {
             Outcome::Proved(proved) if proved.method == Method::ReducedSearch => {
                 "by an exhaustive search".to_owned()
             }
-            Outcome::Proved(_) | Outcome::Failed(_) => return None,
+            Outcome::Proved(_) => return None,
+            Outcome::Failed(_) => format!("it needs {}", self.system.needs?),
             Outcome::Suspected(what) => {
                 format!(
                     "{what} in a state to which no execution was found. That is a false alarm, or a bug that needs a longer search or a larger system"
@@ -224,12 +225,18 @@ fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, widt
 /// Returns a purpose and a command.
 fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
     let command = |verb| request.command(verb, &row.system.arguments);
+    let needs_time = match row.outcome {
+        Outcome::Stopped { hint: None, .. } => true,
+        Outcome::Unsupported(_) => !row.system.has_crashes(),
+        _ => false,
+    };
+
     let (purpose, command) = match (&row.outcome, row.code()) {
         (_, ExitCode::Canceled) | (Outcome::Nondeterministic(_), _) => return None,
         (_, ExitCode::GoalNotFound) => {
             ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
         }
-        (Outcome::Stopped { hint: None, .. }, ExitCode::BudgetSpent) if request.systems.len() > 1 => {
+        (_, ExitCode::BudgetSpent) if needs_time && request.systems.len() > 1 => {
             ("to give the first unknown system more time", command("prove"))
         }
         _ => {
@@ -265,10 +272,13 @@ fn json(
 
     if let Some(Outcome::Failed(answer)) = decisive.map(|row| &row.outcome) {
         let of_search: Value = serde_json::from_str(&answer.rest.out)?;
-        for field in ["verdict", "violation", "events", "trace"] {
+        for field in ["verdict", "violation", "events"] {
             if let Some(value) = of_search.get(field) {
                 json[field] = value.clone();
             }
+        }
+        if let Some(path) = answer.found.first().and_then(|found| found.saved.as_deref()) {
+            json["trace"] = path.into();
         }
     }
     Ok(json)

@@ -54,23 +54,22 @@ pub(crate) fn run(request: &Request, console: &mut Console<'_>) -> ExitCode {
     });
 
     match rows {
-        Ok(rows) => {
-            if series.failures.load(Ordering::Relaxed) > 1 {
-                restore_trace(&rows, console);
-            }
+        Ok(mut rows) => {
+            rows.iter_mut().for_each(|row| save_trace(&mut row.outcome, console));
             report::conclude(request, &rows, series.begun.elapsed(), console)
         }
         Err(code) => code,
     }
 }
 
-/// Saves the trace of the reported failure again, since that of a later system may have replaced it.
-fn restore_trace(rows: &[Row<'_>], console: &mut Console<'_>) {
-    let Some(Outcome::Failed(answer)) = rows.last().map(|row| &row.outcome) else { return };
-    for found in &answer.found {
-        if let Some(Err(error)) = found.saved.as_ref().map(|path| found.trace.save(&console.here.join(path)))
-        {
+/// Attempts do not save their traces, since that of a later system would replace the one that is reported.
+fn save_trace(outcome: &mut Outcome, console: &mut Console<'_>) {
+    let Outcome::Failed(answer) = outcome else { return };
+    for found in &mut answer.found {
+        let Some(path) = &found.saved else { continue };
+        if let Err(error) = found.trace.save(&console.here.join(path)) {
             console.error(error);
+            found.saved = None;
         }
     }
 }
@@ -86,7 +85,6 @@ struct Series<'a> {
     cancels: Vec<CancelToken>,
     /// The number of the first system that no worker has taken.
     next: AtomicUsize,
-    failures: AtomicUsize,
 }
 
 impl<'a> Series<'a> {
@@ -104,7 +102,6 @@ impl<'a> Series<'a> {
             interrupt: CancelToken::default(),
             cancels: request.systems.iter().map(|_| CancelToken::default()).collect(),
             next: AtomicUsize::new(0),
-            failures: AtomicUsize::new(0),
         }
     }
 
@@ -138,7 +135,6 @@ impl<'a> Series<'a> {
             let begun = Instant::now();
             let outcome = decision.decide();
             if matches!(outcome, Ok(Outcome::Failed(_))) {
-                self.failures.fetch_add(1, Ordering::Relaxed);
                 self.cancel_from(number + 1);
             }
             let _list_has_ended = sender.send(News::Ended(number, (outcome, begun.elapsed())));

@@ -52,9 +52,9 @@ pub(crate) fn goals<N: Node + Inspect>(
     options: &LabOptions,
     max_log: Option<u64>,
 ) -> Vec<Predicate> {
-    // In the scenario of Figure 8, clients compete for the one index, so they cannot all finish.
+    // Clients that compete for too few indexes cannot all finish, and a no-op may take one more.
     let clients = options.clients.unwrap_or_default();
-    let work = if max_log.is_some_and(|max| max < clients.into()) {
+    let work = if clients > 1 && max_log.is_some_and(|max| max <= clients.into()) {
         let has_committed = |view: &View<'_>| view.nodes::<N>().any(|(_, server)| server.commit_index() > 0);
         vec![Predicate::holds("an entry is committed", has_committed)]
     } else {

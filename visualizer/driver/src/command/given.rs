@@ -58,7 +58,8 @@ impl Prepared {
         Ok((report, code))
     }
 
-    /// Reports a failure without the numbers of its search, and returns its exit code. Its trace is in `found`, also for `--json`.
+    /// Reports a failure without the numbers of its search, and returns its exit code. Its trace is in `found`, also for `--json`,
+    /// with the path at which the caller has to save it.
     pub fn report(
         &self,
         lab: &dyn Lab,
@@ -80,7 +81,7 @@ impl Prepared {
         let summary = job.summary(&answer, &answer.query, Syntax::Flags, names).without_scope();
 
         let _noted = job.query.settings.supervision.note_text(Activity::Report, "the report");
-        let output = Output { request, job, answer: &answer, summary: &summary };
+        let output = Output { request, job, answer: &answer, summary: &summary, saves: false };
         let code = output.write(console, found);
 
         let trace = answer.findings.first().and_then(|finding| finding.trace.clone());

@@ -25,6 +25,8 @@ pub(super) struct Output<'a> {
     pub(super) job: &'a Job,
     pub(super) answer: &'a Answer,
     pub(super) summary: &'a Summary,
+    /// Whether it saves a single trace, or leaves that to the caller.
+    pub(super) saves: bool,
 }
 
 impl<'a> Output<'a> {
@@ -173,7 +175,9 @@ impl<'a> Output<'a> {
         let Some(path) = self.path(&trace.verdict.kind, console).filter(|_| is_wanted) else {
             return Ok(None);
         };
-        trace.save(&path)?;
+        if self.saves {
+            trace.save(&path)?;
+        }
         Ok(Some(console.relative(&path)))
     }
 

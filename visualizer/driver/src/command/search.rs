@@ -83,7 +83,7 @@ pub(super) fn run(
     answer.report.notes.extend(advised.next_steps(&answer.report, Syntax::Flags));
 
     let _noted = supervision.note_text(Activity::Report, "the report");
-    Output { request, job: &job, answer: &answer, summary: &summary }.write(console, found)
+    Output { request, job: &job, answer: &answer, summary: &summary, saves: true }.write(console, found)
 }
 
 /// Returns what the lab's tracker has seen, unless the search has found a failure.

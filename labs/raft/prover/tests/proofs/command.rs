@@ -208,6 +208,10 @@ fn unknown() {
 }
 
 fn vacuous() {
+    // Beside a no-op, the log has no room for both commands, as in a system of part 3's list.
+    let run = Run::of(&[(DESIGN, "etcd-like")], "--part 3 --clients 2 --max-term 1 --max-log 2");
+    assert_eq!(run.code, 0, "{run:?}");
+
     for (options, goal) in [
         ("--part 8 --servers 1 --max-log 2", "the voters become {2}"),
         ("--servers 2 --admin RETAIN:1;CHANGE:1,2 --max-term 1 --max-log 2", "the voters become {1,2}"),
