@@ -133,8 +133,8 @@ const PART_8: &[SmallSystem] = &[
     SmallSystem { max_term: 3, ..REPLACEMENT },
     CRASHES,
     WRITE,
-    // One administrator asks for the configuration, and for a change that has to be refused.
-    SmallSystem { admins: &[&["LEARN:2", "CHANGE:2"], &["CONFIG", "CHANGE:"]], ..REPLACEMENT },
+    // One administrator asks for a change that has to be refused, and for the configuration.
+    SmallSystem { admins: &[&["LEARN:2", "CHANGE:2"], &["CHANGE:", "CONFIG"]], ..REPLACEMENT },
     TWO_NEW_VOTERS,
     DEMOTION,
     SNAPSHOTS,

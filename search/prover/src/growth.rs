@@ -20,17 +20,22 @@ pub enum Growth {
     Growing(String),
     /// The one at this path has taken so many values, all of them early.
     Bounded(String, usize),
-    /// A node has so many pending timers.
-    Timers(usize),
+    /// A node has very many pending timers, most of them of this kind.
+    Timers(String),
 }
 
 /// For each path, its numbers or the sizes of its collections.
 type Values = BTreeMap<String, BTreeSet<i128>>;
 
 pub(crate) fn likely_reason(nodes: &Nodes, max_round: u32) -> Option<Growth> {
-    let timers = nodes.ids().map(|state| nodes[state].local.timers.timers().len()).max()?;
-    if timers >= TIMERS_MIN + max_round as usize {
-        return Some(Growth::Timers(timers));
+    let timers =
+        nodes.ids().map(|state| nodes[state].local.timers.timers()).max_by_key(|timers| timers.len())?;
+    if timers.len() >= TIMERS_MIN + max_round as usize {
+        let mut counts = BTreeMap::new();
+        for pending in timers {
+            *counts.entry(pending.timer.kind().to_string()).or_insert(0) += 1;
+        }
+        return counts.into_iter().max_by_key(|(_, count)| *count).map(|(kind, _)| Growth::Timers(kind));
     }
 
     // States are numbered as they are found.

@@ -45,6 +45,8 @@ pub(crate) enum Outcome {
     Nondeterministic(String),
     /// The superset does not cover this feature.
     Unsupported(String),
+    /// Serde skips a field, so no search covers all states.
+    HidesFields,
     /// A limit was reached. The hint names a likely reason, and what to do about it.
     Stopped {
         code: u8,
@@ -166,7 +168,7 @@ impl Attempt<'_, '_> {
 
         // The search has merged the states that differ only in such a field.
         if !report.results.coverage.ignored_fields.is_empty() {
-            return Ok(Outcome::Unsupported("fields that serde skips".to_owned()));
+            return Ok(Outcome::HidesFields);
         }
 
         let missed = report.obligations.iter().filter(|it| it.status == Status::Missed);
@@ -215,9 +217,7 @@ fn hint(growth: Growth) -> String {
         Growth::Bounded(field, values) => format!(
             "The field `{field}` takes {values} values, and each multiplies the states; if it counts ticks, use fewer and longer ones"
         ),
-        Growth::Timers(count) => {
-            format!("A node has {count} timers pending; cancel a timer before you set it again")
-        }
+        Growth::Timers(kind) => format!("Timers `{kind}` pile up; `ctx.reset_timer` replaces a pending one"),
     }
 }
 

@@ -50,11 +50,11 @@ impl Decision<'_> {
             // Endless states must not hide a shallow bug.
             Outcome::Stopped { .. } => time / 10,
             Outcome::Suspected(_) | Outcome::Nondeterministic(_) => (self.share_of_time)().max(SEARCH_MIN),
-            Outcome::Unsupported(_) => (self.share_of_time)(),
+            Outcome::Unsupported(_) | Outcome::HidesFields => (self.share_of_time)(),
         };
 
         Ok(match self.attempt(Method::ReducedSearch, time)? {
-            decided @ (Outcome::Failed(_) | Outcome::Skipped) => decided,
+            last @ (Outcome::Failed(_) | Outcome::Skipped | Outcome::HidesFields) => last,
             // A search has only so many crashes.
             proved @ Outcome::Proved(_) if !self.system.has_crashes() => proved,
             canceled if self.cancel.is_canceled() => canceled,

@@ -32,6 +32,7 @@ impl Row<'_> {
             Outcome::Suspected(_)
             | Outcome::Nondeterministic(_)
             | Outcome::Unsupported(_)
+            | Outcome::HidesFields
             | Outcome::Stopped { .. } => "unknown",
         }
     }
@@ -42,9 +43,10 @@ impl Row<'_> {
             Outcome::Proved(proved) if proved.unreachable.is_empty() => ExitCode::Success,
             Outcome::Proved(_) => ExitCode::GoalNotFound,
             Outcome::Skipped => ExitCode::Success,
-            Outcome::Suspected(_) | Outcome::Nondeterministic(_) | Outcome::Unsupported(_) => {
-                ExitCode::BudgetSpent
-            }
+            Outcome::Suspected(_)
+            | Outcome::Nondeterministic(_)
+            | Outcome::Unsupported(_)
+            | Outcome::HidesFields => ExitCode::BudgetSpent,
             Outcome::Stopped { code, .. } => of_number(*code),
             Outcome::Failed(answer) => of_number(answer.rest.code),
         }
@@ -86,10 +88,14 @@ impl Row<'_> {
                 format!("{what}. No execution to that state was found, but a proof needs deterministic code")
             }
             Outcome::Unsupported(feature) => {
-                let gap =
-                    if self.system.has_crashes() { "covers only a few crashes" } else { "gave no answer" };
+                let gap = if self.system.has_crashes() {
+                    "covers only a few crashes"
+                } else {
+                    "did not finish within the limits"
+                };
                 format!("the prover does not cover {feature}, and a search {gap}")
             }
+            Outcome::HidesFields => "no proof covers a field that serde skips".to_owned(),
             Outcome::Skipped => {
                 format!("it needs {}, which is not written or never finishes", self.system.needs?)
             }
@@ -205,7 +211,10 @@ fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, widt
         ));
         sentences.push(format!("not checked: {}", left_out(rows).join("; ")));
     }
-    if let unknown @ 1.. = rows.iter().filter(|row| row.verdict() == "unknown").count() {
+
+    let is_canceled = rows.last().is_some_and(|row| row.code() == ExitCode::Canceled);
+    let untried = if is_canceled { request.systems.len() - rows.len() } else { 0 };
+    if let unknown @ 1.. = untried + rows.iter().filter(|row| row.verdict() == "unknown").count() {
         sentences.push(format!(
             "inconclusive: neither a proof nor a bug for {}",
             counted(unknown as u64, "system")
@@ -232,7 +241,9 @@ fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
     };
 
     let (purpose, command) = match (&row.outcome, row.code()) {
-        (_, ExitCode::Canceled) | (Outcome::Nondeterministic(_), _) => return None,
+        (_, ExitCode::Canceled) => return None,
+        // The row says what to change.
+        (Outcome::Nondeterministic(_) | Outcome::Stopped { hint: Some(_), .. }, _) => return None,
         (_, ExitCode::GoalNotFound) => {
             ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
         }

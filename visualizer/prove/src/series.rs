@@ -190,7 +190,7 @@ impl<'a> Series<'a> {
             match (news.recv_timeout(LOOK), &line) {
                 (Ok(News::Ended(other, ending)), _) => _ = ended.insert(other, ending),
                 (Ok(News::Progress(other, method, progress)), Some(line)) if other == number => {
-                    line.show(progress_text(&self.request.systems[number], method, &progress, console.width));
+                    line.show(progress_text(&self.request.systems, number, method, &progress, console.width));
                 }
                 (Err(RecvTimeoutError::Disconnected), _) => {
                     return (Err(io::Error::other("its supervisor has panicked")), Duration::ZERO);
@@ -201,9 +201,19 @@ impl<'a> Series<'a> {
     }
 }
 
-fn progress_text(system: &System, method: Method, progress: &Progress, width: usize) -> String {
+fn progress_text(
+    systems: &[System],
+    number: usize,
+    method: Method,
+    progress: &Progress,
+    width: usize,
+) -> String {
     let verb = if method == Method::Superset { "proving" } else { "searching" };
-    let numbers = format!(" ({} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
-    let room = width.saturating_sub(numbers.len());
-    text::fit(&format!("{verb:9} {}", system.title), room) + &numbers
+    let place =
+        if systems.len() > 1 { format!("{} of {}, ", number + 1, systems.len()) } else { String::new() };
+    let numbers = format!(" ({place}{} s, {})", progress.elapsed.as_secs(), bytes(progress.bytes));
+
+    // The echo of Ctrl-C must not wrap the line, or it could not be erased.
+    let room = width.saturating_sub(numbers.len() + " ^C".len());
+    text::fit(&format!("{verb:9} {}", systems[number].title), room) + &numbers
 }

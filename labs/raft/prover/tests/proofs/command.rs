@@ -184,7 +184,7 @@ fn unknown() {
     for (options, code, reason) in [
         ("--part 8 --max-term 9 --max-time 100ms", 20, "its time ran out"),
         ("--part 8 --max-term 9 --max-memory 20M", 21, "the memory limit"),
-        ("--part 3 --read-index --max-term 9 --max-time 1s", 20, "and a search gave no answer"),
+        ("--part 3 --read-index --max-term 9 --max-time 1s", 20, "and a search did not finish"),
     ] {
         let run = Run::of(&[], options);
         assert!(run.code == code && run.text.starts_with("unknown ") && run.text.contains(reason), "{run:?}");
