@@ -33,7 +33,7 @@ pub(crate) fn likely_reason(nodes: &Nodes, max_round: u32) -> Option<Growth> {
     if timers.len() >= TIMERS_MIN + max_round as usize {
         let mut counts = BTreeMap::new();
         for pending in timers {
-            *counts.entry(pending.timer.kind().to_string()).or_insert(0) += 1;
+            *counts.entry(pending.timer.kind()).or_insert(0) += 1;
         }
         return counts.into_iter().max_by_key(|(_, count)| *count).map(|(kind, _)| Growth::Timers(kind));
     }
