@@ -477,7 +477,7 @@ fn a_reduced_search_checks_the_same_nodes() {
     assert!(symmetric > 15 && traces > 15, "{symmetric} {traces}");
 }
 
-/// Greets some neighbors, and remembers the first whom it hears.
+/// Greets some neighbors, and remembers which one it hears first.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Greeter {
     neighbors: BTreeSet<Address>,
@@ -514,8 +514,7 @@ fn sorting_finds_one_state_of_each_orbit_in_any_group() {
 
             let start = State::initial(&system).unwrap();
             let plain = search::bfs(&start, &Settings::default()).stats;
-            let mut settings = Settings::default();
-            settings.symmetry = true;
+            let settings = Settings { symmetry: true, ..Settings::default() };
             let symmetric = search::bfs(&start, &settings).stats;
 
             assert_eq!(symmetric.represented, plain.levels, "{links}");

@@ -20,7 +20,7 @@ const HANDLER_TIME: Duration = Duration::from_secs(3);
 /// The least time for the search after a suspicion. A handler that hangs has used up the limit, and the search needs time to notice it too.
 const SEARCH_MIN: Duration = Duration::from_secs(10);
 
-/// What an attempt may use.
+/// The share of the machine that an attempt may use.
 #[derive(Clone, Copy)]
 pub(crate) struct Resources {
     pub(crate) threads: usize,

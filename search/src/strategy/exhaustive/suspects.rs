@@ -1,7 +1,7 @@
 //! Finds the components that can be part of a violation, and so must stay while the other nodes reach the rest of it.
 //!
 //! One kind is half of a violating pair, which shows by trying the invariants of pairs on all known components. Most of these pairs never
-//! occur in one state, so a failure or a panic here is no finding. The other kind has a step that a deadlock may have too.
+//! occur in one state, so a failure or a panic here only limits the reduction. The other kind has a step that a deadlock may have too.
 
 use std::ops::ControlFlow;
 

@@ -30,7 +30,7 @@ pub(super) struct StepMemory {
     with_others: WholeMemory<()>,
 }
 
-/// What the invariants have read for one local step, apart from its node.
+/// The parts of a state that the invariants have read for one local step, apart from its node.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Dependence {
     nodes: u64,

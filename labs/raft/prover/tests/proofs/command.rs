@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use trace::TraceFile;
 
 use crate::other::{DESIGN, TRAP};
-use crate::{figure3, trial};
+use crate::{figure3, optional, trial};
 
 /// No leader is asked for this change before its log has two entries. In the superset, one is.
 const TINY_CHANGE: &str = "--part 8 --servers 1";
@@ -112,15 +112,14 @@ fn term_saved_first() {
 }
 
 fn skipped(trap: &str) {
-    let run = Run::of(&[(DESIGN, "quiet"), (TRAP, trap)], "--part 8 --max-time 1h --json --trace t.json");
+    let variables = [(DESIGN, "quiet"), (TRAP, trap), (optional::SWITCH, "1")];
+    let run = Run::of(&variables, "--part 8 --max-time 1h --json --trace t.json");
     let json = run.json();
     assert!(run.code == 0 && json["left_out"].to_string().contains("leadership transfer"), "{run:?}");
     assert!(!run.folder.path().join("t.json").exists());
 
-    for row in json["systems"].as_array().expect("it is a list") {
-        let has_transfer = row["command"].to_string().contains("TRANSFER");
-        assert_eq!(row["verdict"], if has_transfer { "skipped" } else { "proved" }, "{row}");
-    }
+    let rows = json["systems"].as_array().expect("it is a list");
+    assert_eq!(Vec::from_iter(rows.iter().map(|row| &row["verdict"])), ["skipped", "proved"]);
 }
 
 fn figure_8() {
@@ -147,7 +146,7 @@ fn searched() {
         );
     }
 
-    let run = Run::of(&[(DESIGN, "quiet+AnyReplyConfirms")], "--part 3 --read-index");
+    let run = Run::of(&[(DESIGN, "quiet+ReadsLocally")], "--part 3 --read-index --max-term 1");
     assert!(run.code == 10 && run.text.starts_with("violated "), "{run:?}");
 
     let run = Run::of(&[], "--part 4 --servers 1 --read-index --max-term 1");

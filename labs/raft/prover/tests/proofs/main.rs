@@ -6,6 +6,7 @@
 mod audit;
 mod command;
 mod figure3;
+mod optional;
 mod other;
 
 use std::env;
@@ -29,9 +30,12 @@ fn main() -> ExitCode {
 }
 
 fn prove_with<D: Reconfigurable + Default>(lab: &dyn Lab) -> ExitCode {
-    match env::var_os(figure3::SWITCH) {
-        Some(_) => prove::main(&figure3::Only(Proofs::<D>::of(&figure3::Only(lab)))),
-        None => prove::main(&Proofs::<D>::of(lab)),
+    if env::var_os(figure3::SWITCH).is_some() {
+        prove::main(&figure3::Only(Proofs::<D>::of(&figure3::Only(lab))))
+    } else if env::var_os(optional::SWITCH).is_some() {
+        prove::main(&optional::Shortened(Proofs::<D>::of(lab)))
+    } else {
+        prove::main(&Proofs::<D>::of(lab))
     }
 }
 

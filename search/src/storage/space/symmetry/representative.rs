@@ -163,8 +163,8 @@ impl Space {
         signatures: &mut [u64],
     ) -> Representative {
         let Symmetry { group, components, outboxes, .. } = symmetry;
-        for node in 0..self.len() {
-            components.add_parts(group, &sorting.moved, (node, ids[node]), signatures);
+        for (node, id) in ids[..self.len()].iter().enumerate() {
+            components.add_parts(group, &sorting.moved, (node, *id), signatures);
         }
         for node in 0..self.outboxes.len() {
             outboxes.add_parts(group, &sorting.moved, (node, ids[self.outbox_word(node)]), signatures);
@@ -260,8 +260,8 @@ impl Space {
     fn hash_of_image(&self, symmetry: &Symmetry, ids: &[ComponentId], permutation: Permutation) -> u64 {
         let Symmetry { group, components, outboxes, .. } = symmetry;
         let mut hash = 0_u64;
-        for node in 0..self.len() {
-            hash = hash.wrapping_add(components.hash(group, (node, ids[node]), permutation));
+        for (node, id) in ids[..self.len()].iter().enumerate() {
+            hash = hash.wrapping_add(components.hash(group, (node, *id), permutation));
         }
         for node in 0..self.outboxes.len() {
             hash = hash.wrapping_add(outboxes.hash(group, (node, ids[self.outbox_word(node)]), permutation));
