@@ -149,7 +149,7 @@ fn searched() {
     let run = Run::of(&[(DESIGN, "quiet+ReadsLocally")], "--part 3 --read-index --max-term 1");
     assert!(run.code == 10 && run.text.starts_with("violated "), "{run:?}");
 
-    let run = Run::of(&[], "--part 4 --servers 1 --read-index --max-term 1");
+    let run = Run::of(&[], "--part 8 --servers 1 --read-index --crashes 1");
     assert!(run.code == 20 && run.text.contains("a search covers only a few crashes"), "{run:?}");
 }
 
