@@ -8,13 +8,14 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail};
 
 use crate::grade::marks;
-use crate::grade::marks::versions;
 use crate::grade::options::Outcome;
 use crate::grade::report::publish::{publish, tie_before_grading};
+use crate::grade::review::ties::Ties;
 use crate::grade::roster::Roster;
+use crate::grade::run::uploads::{Previous, Uploads};
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::earlier::{self, Earlier};
-use crate::grade::store::grades::{Graded, Grading};
+use crate::grade::store::grades::{EARLIER, Graded, Grading};
 use crate::grade::store::log::{self, Log};
 use crate::grade::store::shard::{self, Shard};
 use crate::tree::Tree;
@@ -52,12 +53,17 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     downloads
         .withdraw(&mut log, out, |old| !graded.contains_key(&old.name) && !old.origin.download.is_empty())?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
+    let times = Ties::read(out)?.times;
     for (name, (part, one)) in graded {
         let mut one = one.clone();
-        one.versions = versions::carry_over(one.versions.clone(), &one, None, log.get(name));
+        if let Some(own) = log.get(name).filter(|_| one.carried.is_none()) {
+            let previous = Previous { graded: own, out, is_current: own.carried.is_none() };
+            Uploads { out, grading, times: &times }.keep(&mut one, previous)?;
+        }
         if log.get(name).is_none_or(|own| *own != one && one.carried.is_none()) {
             let place = Path::new("submissions").join(name);
-            Tree::read(&part.folder.join(&place), &|_| false)?.sync(&out.join(&place), &|_| false)?;
+            Tree::read(&part.folder.join(&place), &|_| false)?
+                .sync(&out.join(&place), &|path| path.starts_with(EARLIER))?;
             log.add(one)?;
         }
     }

@@ -45,9 +45,7 @@ pub(super) struct Work {
 
 impl Work {
     fn unchanged(record: &Graded, content: Content) -> Self {
-        let Graded { origin, notes, doubts, .. } = record.clone();
-        let content = Content { tree: content.tree, origin, notes, doubts, ..Content::default() };
-        Self { record: record.clone(), content, table: None }
+        Self { record: record.clone(), content: content.with_remarks_of(record), table: None }
     }
 }
 

@@ -5,6 +5,7 @@ mod exports;
 mod falls;
 mod folder;
 mod imports;
+mod late_terms;
 mod laws;
 mod mistakes;
 mod pasting;
@@ -14,6 +15,7 @@ mod repositories;
 mod reruns;
 mod sources;
 mod terms;
+mod uploads;
 
 use std::cell::Cell;
 use std::fmt::Write;

@@ -11,6 +11,7 @@ pub(super) mod gradescope;
 mod history;
 mod label;
 mod layout;
+pub(super) mod names;
 mod node;
 pub(super) mod origin;
 mod platform;

@@ -1,5 +1,7 @@
 //! The origin of a submission, as far as its download tells: the authors, the time, and the uploads.
 
+use std::collections::BTreeSet;
+
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
@@ -85,6 +87,24 @@ pub(crate) struct Person {
     /// Brightspace's internal user ID, which no export has.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) brightspace: Option<u64>,
+    /// The names that earlier downloads had for the same ID.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) former_names: BTreeSet<String>,
+}
+
+impl Person {
+    /// Returns the platform's ID, which stays if the name changes. A login is its own name.
+    pub(crate) fn id(&self) -> Option<String> {
+        let numbers = [("Canvas", self.canvas), ("Moodle", self.moodle), ("Brightspace", self.brightspace)];
+        let number =
+            numbers.into_iter().find_map(|(platform, number)| Some(format!("{platform} {}", number?)));
+        number.or_else(|| self.ids.first().filter(|_| !self.ids.contains(&self.name)).cloned())
+    }
+
+    /// Returns the current name, and then the former ones.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        [&self.name].into_iter().chain(&self.former_names)
+    }
 }
 
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -126,7 +146,7 @@ impl Origin {
     pub(crate) fn aliases(&self) -> impl Iterator<Item = String> {
         let of_people = self.people.iter().flat_map(|person| {
             let numbers = person.canvas.iter().chain(&person.moodle).map(u64::to_string);
-            numbers.chain(person.ids.iter().chain([&person.name]).cloned())
+            numbers.chain(person.ids.iter().chain(person.names()).cloned())
         });
         self.uploads.iter().cloned().chain(of_people)
     }

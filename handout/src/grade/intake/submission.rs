@@ -12,8 +12,8 @@ use super::node::Node;
 use super::unpack::Kind;
 use super::{git, history};
 use crate::console::listed;
-use crate::grade::intake::origin::Origin;
-use crate::grade::store::grades::Version;
+use crate::grade::intake::origin::{Origin, Person};
+use crate::grade::store::grades::{Graded, Version};
 use crate::tree::{File, Tree};
 
 /// An entry of a download.
@@ -82,11 +82,32 @@ impl Submission {
     }
 
     /// Takes the authors that a repository of this name had before, if the download does not show them.
-    pub(crate) fn keep_authors(&mut self, name: &str, old: &Origin) {
-        if self.name == name && self.origin.people.is_empty() && self.is_repository() {
-            self.origin.people.clone_from(&old.people);
-            self.uploads.iter_mut().for_each(|upload| upload.label.origin.people.clone_from(&old.people));
+    pub(super) fn keep_authors(&mut self, old: &Origin) {
+        if self.origin.people.is_empty() && self.is_repository() {
+            self.set_authors(&old.people);
         }
+    }
+
+    /// Takes the name of an older record by the same authors.
+    pub(super) fn rename(&mut self, name: &str, old: &Origin) {
+        name.clone_into(&mut self.name);
+        // Marks are tied to the names of the uploads, and those contain their authors' names.
+        if self.origin.order() == old.order() && self.origin.uploads.len() == old.uploads.len() {
+            self.origin.uploads.clone_from(&old.uploads);
+        }
+
+        let mut people = self.origin.people.clone();
+        for person in &mut people {
+            let before = old.people.iter().filter(|other| other.id() == person.id());
+            person.former_names =
+                before.flat_map(Person::names).filter(|it| **it != person.name).cloned().collect();
+        }
+        self.set_authors(&people);
+    }
+
+    fn set_authors(&mut self, people: &[Person]) {
+        self.origin.people = people.to_vec();
+        self.uploads.iter_mut().for_each(|upload| upload.label.origin.people = people.to_vec());
     }
 
     /// Replaces the working tree by the last commit before a deadline; without one, by the last commit.
@@ -266,6 +287,12 @@ impl Submission {
 }
 
 impl Content {
+    /// Returns these files with the origin and the remarks that they were graded with.
+    pub(crate) fn with_remarks_of(self, record: &Graded) -> Self {
+        let Graded { origin, notes, doubts, .. } = record.clone();
+        Self { tree: self.tree, origin, notes, doubts, ..Self::default() }
+    }
+
     fn remark(&mut self, needs_a_person: bool, text: String) {
         self.doubts.extend(needs_a_person.then(|| text.clone()));
         self.notes.push(text);

@@ -11,10 +11,10 @@ use crate::grade::intake::origin::Origin;
 use crate::grade::marks::late::{self, Clue, Clues, Policy, Rules, Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::typed::Typed;
-use crate::grade::marks::versions::Comparison;
+use crate::grade::marks::versions::{Comparison, Tests};
 use crate::grade::review::reason::Reason;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Adjustment, total};
+use crate::grade::store::grades::{Adjustment, Version, total};
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;
@@ -257,6 +257,7 @@ impl Marks {
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let of_cut_off = cut_off.as_ref().filter(|_| rules.is_none()).map(Rules::of_cut_off);
         let deducted = self.deducted_percent(names);
+        let tests = Tests { grading: &class.grading, may_have_changed: class.earlier.is_some() };
         let mut rulings = Vec::new();
         for (at, graded) in class.graded.iter_mut().enumerate() {
             if applied.disowned.contains(&at) {
@@ -264,11 +265,15 @@ impl Marks {
                 continue;
             }
             let own = stated.remove(&at).unwrap_or_default();
-            let is_overruled = !own.times.is_empty() && graded.origin.is_dated();
+            let is_mailed = graded.replaced_hash.is_some();
+            let is_overruled = !own.times.is_empty() && graded.origin.is_dated() && !is_mailed;
             let mut clues = clues.remove(&at).unwrap_or_default();
             clues.times.extend(times(&graded.origin));
             clues.extensions.extend_from_slice(&own.extensions);
             if !own.times.is_empty() {
+                // The stated time is that of the last replacement, so what that has set aside is earlier work.
+                let dated = |version| Version { times: clues.values(), ..version };
+                graded.versions.extend(graded.set_aside.drain(..).map(dated));
                 clues.times.clone_from(&own.times);
             }
             let plain = || Ruling {
@@ -284,8 +289,14 @@ impl Marks {
                 check_commit(commit, late::extended(cut_off, &clues.extensions), &mut ruling);
                 ruling.doubts.extend(doubt_about_age(commit, graded.origin.late, cut_off, due));
             }
+            ruling.times = clues.values();
+            let is_late = late::is_late(&ruling.times);
+            let mut wanted = None;
             if self.platform_deducts() && graded.origin.late {
                 graded.notes.push("these points are before the platform's late penalty".to_owned());
+            }
+            if self.platform_deducts() && is_late == Some(true) && graded.origin.commit.is_none() {
+                wanted = tests.compare_for_platform(graded, &mut ruling);
             }
             ruling.doubts.extend(doubts_without_commit(graded, &clues.extensions));
             let valid = rules.as_ref().and_then(|rules| rules.as_ref().ok());
@@ -294,13 +305,17 @@ impl Marks {
                     rules,
                     times: &Vec::from_iter(times(&graded.origin).chain(clues.times.clone())),
                     extensions: &clues.extensions,
-                    grading: &class.grading,
+                    tests,
                     is_overruled,
                     deducted: deducted.get(&Target::Submission(at)).copied().unwrap_or_default(),
                 };
-                let wanted = comparison.apply(graded, &mut ruling);
-                applied.wanted.extend(wanted.map(|version| (graded.name.clone(), version)));
+                wanted = comparison.apply(graded, &mut ruling);
             }
+            applied.wanted.extend(wanted.map(|version| (graded.name.clone(), version)));
+            ruling.may_be_late = match valid {
+                Some(_) => graded.origin.late,
+                None => is_late.unwrap_or(self.platform_deducts()),
+            };
             if let Some(due) = due.or(cut_off.as_ref()) {
                 ruling.doubts.extend(clues.extensions.iter().filter_map(|one| late::mistyped(due, one)));
             }

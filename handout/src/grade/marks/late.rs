@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use anyhow::{Context, Result, ensure};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Span, Timestamp, Zoned};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::console::count;
 use crate::grade::intake::dates::{self, DAY, TERM, Written};
@@ -51,7 +51,8 @@ impl<T> Clue<T> {
 }
 
 /// The time of a submission, as far as one source knows it.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Time {
     /// A point in time, as it was written.
     At(String),
@@ -63,6 +64,27 @@ pub(crate) enum Time {
     Delay([i64; 2], Option<String>),
     Punctual,
     Late,
+}
+
+impl Time {
+    /// Returns whether it is late, if that shows without a deadline.
+    fn is_late(&self) -> Option<bool> {
+        match self {
+            Self::At(_) => None,
+            Self::Days(_) | Self::Lateness(_) => Some(!self.is_no_delay()),
+            Self::Delay(..) | Self::Late => Some(true),
+            Self::Punctual => Some(false),
+        }
+    }
+
+    pub(crate) fn is_no_delay(&self) -> bool {
+        matches!(self, Self::Days(text) | Self::Lateness(text) if text.chars().all(|c| "0:.,".contains(c)))
+    }
+}
+
+/// Returns whether any of these times is late, or `None` if none tells without a deadline.
+pub(crate) fn is_late(times: &[Time]) -> Option<bool> {
+    times.iter().filter_map(Time::is_late).max()
 }
 
 /// A later deadline for one submission.
@@ -117,11 +139,35 @@ pub(crate) struct Clues {
     pub(crate) is_on_time_by_default: bool,
 }
 
+impl Clues {
+    /// Returns the times without their sources.
+    pub(crate) fn values(&self) -> Vec<Time> {
+        if self.times.is_empty() && self.is_on_time_by_default {
+            return vec![Time::Punctual];
+        }
+        self.times.iter().map(|clue| clue.value.clone()).collect()
+    }
+}
+
+/// The percentage that some work loses.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Penalty {
+    pub(crate) least: f64,
+    /// Whether its times agree, and allow no other penalty.
+    pub(crate) is_certain: bool,
+}
+
 /// The grounds of a submission's penalty, in words.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ruling {
     pub(crate) time: String,
     pub(crate) deadline: String,
+    /// The times of the latest work.
+    pub(crate) times: Vec<Time>,
+    /// Whether the work that counts is late, or may be late on a platform that deducts.
+    pub(crate) may_be_late: bool,
+    /// If the platform deducts from the latest upload, the most test points of an earlier one that may be less late.
+    pub(crate) earlier_points: Option<f64>,
     /// The penalty of the latest work.
     pub(crate) percent: f64,
     /// The points after waivers and the late policy, before other marks.
@@ -269,12 +315,8 @@ impl Rules<'_> {
 
     /// Takes the penalty off a submission.
     pub(crate) fn apply(&self, graded: &mut Graded, clues: &Clues) -> Ruling {
-        let has_due = self.policy.due.is_some();
-        let is_relative = |clue: &&Clue<Time>| !matches!(clue.value, Time::At(_));
-        let keeps_all = has_due || !clues.times.iter().any(|clue| is_relative(&clue));
         let default = Clue::new(Time::Punctual, "a blank `days late`");
-        let mut times: Vec<&Clue<Time>> =
-            clues.times.iter().filter(|clue| keeps_all || is_relative(clue)).collect();
+        let mut times = self.usable(&clues.times);
         if times.is_empty() && clues.is_on_time_by_default {
             times.push(&default);
         }
@@ -292,6 +334,13 @@ impl Rules<'_> {
             ruling.warning = None;
         }
         ruling
+    }
+
+    /// Without a deadline, leaves out the points in time if there are other times.
+    fn usable<'c>(&self, times: &'c [Clue<Time>]) -> Vec<&'c Clue<Time>> {
+        let is_relative = |clue: &Clue<Time>| !matches!(clue.value, Time::At(_));
+        let keeps_all = self.policy.due.is_some() || !times.iter().any(is_relative);
+        times.iter().filter(|clue| keeps_all || is_relative(clue)).collect()
     }
 
     fn judge(
@@ -386,16 +435,21 @@ impl Rules<'_> {
         }
     }
 
-    /// Returns the least penalty that work of some time may have.
-    pub(crate) fn least_penalty(&self, time: Time, extensions: &[Clue<Extension>]) -> Result<f64> {
-        let (time, none) = (Clue::new(time, ""), Clue::new(Extension::Days(0), ""));
-        let mut least = UNBOUNDED;
+    /// Returns the penalty of work with these times, under the most lenient deadline.
+    pub(crate) fn penalty_of(&self, times: &[Time], extensions: &[Clue<Extension>]) -> Result<Penalty> {
+        let clues = Vec::from_iter(times.iter().map(|time| Clue::new(time.clone(), "")));
+        let none = Clue::new(Extension::Days(0), "");
+        let mut all = Vec::new();
         for due in &self.dues {
             for extension in extensions.iter().chain([&none]) {
-                least = least.min(self.days(due, extension, &[&time])?.least);
+                all.push(self.days(due, extension, &self.usable(&clues))?);
             }
         }
-        Ok(self.penalty(least))
+
+        let (days, _) = self.least(all);
+        let least = self.penalty(days.least);
+        let is_known = days.is_exact || least == self.penalty(days.most);
+        Ok(Penalty { least, is_certain: is_known && !days.is_disputed })
     }
 
     /// Returns the times that are within a term of the deadline or of its extension, and notes a doubt about each other one.

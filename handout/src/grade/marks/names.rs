@@ -66,9 +66,8 @@ impl<'a> Names<'a> {
 
     /// Returns whether a submission is that of a student who has no open match.
     pub(crate) fn is_counted(&self, at: usize) -> bool {
-        self.roster.is_none_or(|(_, matches)| {
-            matches.entries.values().any(|entry| entry.submission.is_some() && entry.candidates.contains(&at))
-        })
+        self.roster
+            .is_none_or(|(_, matches)| matches.authors(at).any(|(_, entry)| entry.submission.is_some()))
     }
 
     /// Returns whether a target is the submission of several students.

@@ -7,7 +7,8 @@ use serde::Deserialize;
 use super::names::Names;
 use super::typed::Typed;
 use super::{Applied, Fault, Marks};
-use crate::grade::store::grades::Graded;
+use crate::grade::review::reason::NEW_UPLOAD;
+use crate::grade::store::grades::{Graded, Version};
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -34,19 +35,32 @@ impl Marks {
                 continue;
             };
 
-            if upload.as_ref().is_some_and(|upload| *upload != format!("{:.8}", class[at].uploaded())) {
-                let points = new.tested();
-                let doubt =
-                    format!("a new upload counts instead of a replacement that had {points} test points");
-                class[at].doubts.push(doubt);
+            let old = &mut class[at];
+            if let Some(upload) =
+                upload.as_ref().filter(|upload| **upload != format!("{:.8}", old.uploaded()))
+            {
+                old.doubts.push(format!("{NEW_UPLOAD} that had {} test points", new.tested()));
+                // The replacement still stands for its upload, which is now earlier work.
+                for version in old.versions.iter_mut().filter(|one| format!("{:.8}", one.id) == *upload) {
+                    version.suites = Some(new.suites.clone());
+                    version.folder = Some(new.name.clone());
+                    version.is_lost = false;
+                }
                 continue;
             }
 
+            let mut set_aside = old.set_aside.clone();
+            set_aside.extend(old.refused.is_none().then(|| Version {
+                suites: Some(old.suites.clone()),
+                folder: Some(old.folder().to_owned()),
+                ..Version::of(old.hash.clone(), &old.origin)
+            }));
+
             new.counted = Some(new.name.clone());
-            new.replaced_hash = Some(class[at].uploaded().clone());
+            new.replaced_hash = Some(old.uploaded().clone());
             new.notes.push("the course staff graded a replacement instead of the original upload".to_owned());
-            let Graded { name, origin, versions, knows_versions, .. } = class[at].clone();
-            class[at] = Graded { name, origin, versions, knows_versions, ..new };
+            let Graded { name, origin, versions, knows_versions, .. } = old.clone();
+            *old = Graded { name, origin, versions, knows_versions, set_aside, ..new };
         }
     }
 }

@@ -2,47 +2,85 @@
 //!
 //! For each smaller penalty, the last version with that penalty on each branch is compared. It is graded only if it could earn more.
 
-use crate::grade::marks::late::{Clue, Extension, Rules, Ruling, Time};
-use crate::grade::review::machine;
-use crate::grade::review::reason::Reason;
+use crate::grade::marks::late::{self, Clue, Extension, Penalty, Rules, Ruling, Time};
+use crate::grade::review::reason::{Reason, Stored};
+use crate::grade::review::{machine, paste};
 use crate::grade::store::grades::{
     Graded, Grading, SuiteGrade, Version, cause, cents, earlier_folder, total,
 };
 
-/// Completes the versions in a download with the results in the log, and with the uploads that it no longer has.
-pub(crate) fn carry_over(
-    mut versions: Vec<Version>,
-    new: &Graded,
-    logged: Option<&Graded>,
-    earlier: Option<&Graded>,
-) -> Vec<Version> {
-    let Some(old) = logged.or(earlier) else { return versions };
-    let mut known = old.versions.clone();
-    if old.refused.is_none() && (old.hash != new.hash || old.origin.order() != new.origin.order()) {
-        // The log of a regrade has only some tests.
-        let is_fuller =
-            |other: &&Graded| other.hash == old.hash && other.tests().count() > old.tests().count();
-        let mut suites = earlier.filter(is_fuller).unwrap_or(old).suites.clone();
-        for SuiteGrade { suite, tests, .. } in &mut suites {
-            let regraded =
-                Vec::from_iter(old.tests().filter(|(of, _)| of == suite).map(|(_, record)| record.clone()));
-            tests.retain(|record| regraded.iter().all(|new| new.test != record.test));
-            tests.extend(regraded);
+/// The tests that versions are compared on.
+#[derive(Clone, Copy)]
+pub(crate) struct Tests<'a> {
+    pub(crate) grading: &'a Grading,
+    /// Whether they follow an earlier grading, so that old results may be those of other tests.
+    pub(crate) may_have_changed: bool,
+}
+
+impl Tests<'_> {
+    /// Notes the best of the uploads that may be less late than the latest, whose penalty only the platform knows. Returns the
+    /// position of a version that has to be graded first.
+    pub(crate) fn compare_for_platform(self, graded: &Graded, ruling: &mut Ruling) -> Option<usize> {
+        let is_punctual = |version: &Version| late::is_late(&times(version, graded)) == Some(false);
+        let first = graded.versions.iter().rposition(is_punctual).unwrap_or(0);
+
+        for (at, version) in graded.versions.iter().enumerate().skip(first) {
+            let doubt = self.doubt(version, "an earlier upload");
+            ruling.doubts.extend(doubt.clone());
+            if doubt == Some(Reason::UngradedEarlierWork) {
+                return Some(at);
+            }
+            if version.earned() > ruling.earlier_points.unwrap_or(0.0) {
+                ruling.earlier_points = Some(version.earned());
+            }
         }
-        known.push(Version { suites: Some(suites), ..Version::of(old.hash.clone(), &old.origin) });
+        None
     }
-    // The results of an earlier grading are those of other tests.
-    for version in versions.iter_mut().filter(|_| logged.is_some()) {
-        let same = old
-            .versions
-            .iter()
-            .find(|other| other.id == version.id && !other.is_replaced && other.suites.is_some());
-        version.suites = same.and_then(|other| other.suites.clone());
+
+    /// Returns a reason why a version may earn more than its results say.
+    fn doubt(self, version: &Version, time: &str) -> Option<Reason> {
+        let text = match (&version.suites, version.is_lost) {
+            (None, false) => return Some(Reason::UngradedEarlierWork),
+            (None, true) => {
+                "an older download has earlier work that was never graded, and may earn more".to_owned()
+            }
+            (Some(_), true) if self.may_have_changed => {
+                "an earlier upload may earn more on these tests, but its files were not kept".to_owned()
+            }
+            (Some(suites), false) if self.is_undecided(suites) => {
+                format!("some tests of its earlier work ({time}) are undecided")
+            }
+            (Some(_), _) => return None,
+        };
+        Some(Reason::may_be_too_low(text))
     }
-    // A repository keeps its own history.
-    known.retain(|one| new.origin.commit.is_none() && versions.iter().all(|other| other.id != one.id));
-    versions.extend(known.into_iter().map(|one| Version { is_replaced: true, counts: false, ..one }));
-    versions
+
+    fn is_undecided(self, suites: &[SuiteGrade]) -> bool {
+        let tests =
+            || suites.iter().flat_map(|grade| grade.tests.iter().map(|record| (&*grade.suite, record)));
+        let causes = [cause::NOT_RUN, cause::TAMPERED, cause::REFUSED].map(Some);
+        machine::concern(tests()).is_some()
+            || tests().any(|(_, record)| causes.contains(&record.cause.as_deref()))
+            || self.grading.missing_in(suites).next().is_some()
+    }
+}
+
+/// A version to compare.
+#[derive(Clone, Copy, PartialEq)]
+struct Candidate {
+    at: usize,
+    /// `None` if the policy cannot judge its time.
+    penalty: Option<Penalty>,
+}
+
+impl Candidate {
+    fn percent(self) -> Option<f64> {
+        self.penalty.map(|penalty| penalty.least)
+    }
+
+    fn is_certain(self) -> bool {
+        self.penalty.is_some_and(|penalty| penalty.is_certain)
+    }
 }
 
 /// The late policy as it applies to one submission.
@@ -51,7 +89,7 @@ pub(crate) struct Comparison<'a> {
     /// The times of the latest work, also those that a person has replaced.
     pub(crate) times: &'a [Clue<Time>],
     pub(crate) extensions: &'a [Clue<Extension>],
-    pub(crate) grading: &'a Grading,
+    pub(crate) tests: Tests<'a>,
     /// Whether a person has replaced the download's time, which puts its other times in doubt.
     pub(crate) is_overruled: bool,
     /// The percentage that `[[deduct]]` takes off later. It costs a version with more points more.
@@ -61,77 +99,82 @@ pub(crate) struct Comparison<'a> {
 impl Comparison<'_> {
     /// Gives a submission the points of its best version. Returns the position of a version that has to be graded first.
     pub(crate) fn apply(&self, graded: &mut Graded, ruling: &mut Ruling) -> Option<usize> {
-        let all = self.grading.points_in(false) + self.grading.points_in(true);
+        let all = self.tests.grading.points_in(false) + self.tests.grading.points_in(true);
         let latest = graded.earned();
         if ruling.percent > 0.0 && graded.origin.has_history() && !graded.knows_versions {
             ruling.doubts.push(Reason::UngradedEarlierWork);
         }
-        let less_late = self
-            .candidates(&graded.versions, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
+
+        let less_late =
+            self.candidates(graded, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
         // An extension or a stated time must not cost the points of work that was less late without it.
         let plain = Self { extensions: &[], ..*self };
         let penalties = self.times.iter().filter_map(|clue| plain.penalty(clue.value.clone()));
-        let mut unextended = plain.candidates(&graded.versions, penalties.fold(f64::MIN_POSITIVE, f64::max));
+        let mut unextended = plain.candidates(graded, penalties.fold(f64::MIN_POSITIVE, f64::max));
         unextended
             .retain(|one| (self.is_overruled || !self.extensions.is_empty()) && !less_late.contains(one));
-        for &(at, percent) in less_late.iter().chain(&unextended) {
-            let version = &graded.versions[at];
-            let after_penalty =
-                |points: f64| total([points, -cents(points * percent.unwrap_or(0.0) / 100.0)]);
+
+        for candidate in less_late.iter().chain(&unextended) {
+            let version = &graded.versions[candidate.at];
+            let percent = candidate.percent().unwrap_or(0.0);
+            let after_penalty = |points: f64| total([points, -cents(points * percent / 100.0)]);
             let best = self.after_deductions(graded.earned(), graded.tested());
             let is_better = |tested: f64| self.after_deductions(after_penalty(tested), tested) > best;
             if !is_better(all) {
                 continue;
             }
-            let Some(suites) = &version.suites else {
-                if version.is_replaced {
-                    ruling
-                        .flag("an older download has earlier work that was never graded, and may earn more");
-                    continue;
-                }
-                ruling.doubts.push(Reason::UngradedEarlierWork);
-                return Some(at);
-            };
-            let (points, time) = (after_penalty(version.earned()), self.rules.show(&time(version)));
-            if !version.is_replaced && self.is_undecided(suites) {
-                ruling.flag(format!("some tests of its earlier work ({time}) are undecided"));
+
+            let time = self.show(version, graded);
+            let doubt = self.tests.doubt(version, &time);
+            ruling.doubts.extend(doubt.clone());
+            if doubt == Some(Reason::UngradedEarlierWork) {
+                return Some(candidate.at);
             }
             if !is_better(version.earned()) {
                 continue;
             }
 
+            let points = after_penalty(version.earned());
             let text = if version.is_rewritten {
                 format!(
                     "work that was authored earlier ({time}), and is on another branch or was amended or rebased, would earn {points}"
                 )
-            } else if !self.extensions.is_empty() && unextended.contains(&(at, percent)) {
+            } else if !self.extensions.is_empty() && unextended.contains(candidate) {
                 format!(
                     "the work within its extension counts, but earlier work earns more: {points} against {latest}"
                 )
-            } else if version.is_replaced || self.is_overruled || percent.is_none() {
-                let is_undated = version.at.is_none() && graded.origin.attachment.is_none();
-                let proviso = if is_undated { ", if that was punctual" } else { "" };
+            } else if version.is_lost || self.is_overruled || !candidate.is_certain() {
+                let proviso = if times(version, graded).is_empty() { ", if that was punctual" } else { "" };
                 format!(
                     "the late upload counts, but an earlier one earned more: {points} against {latest}{proviso}"
                 )
             } else {
-                // A problem of the latest work may be why it earns less.
-                ruling.doubts.extend(graded.concerns());
-                if graded.replaced_hash.is_some() {
-                    ruling.flag("the replacement counts as late, so earlier work earns more and counts");
-                }
                 let note = format!(
                     "earlier work earns more, so it counts and its tests are shown: {points} points ({time}) against {latest} for the latest work"
                 );
-                count(graded, at, percent.unwrap_or(0.0), note);
+                ruling.doubts.extend(concerns_that_stay(graded, version));
+                count(graded, candidate.at, percent, note);
                 continue;
             };
-            ruling.doubts.push(Reason::BetterEarlierWork { text, points: points.to_string() });
+            let remedy = paste::alternative(&paste::total(&graded.name, &points.to_string()));
+            ruling.doubts.push(Reason::MayBeTooLow { text, remedy });
         }
+
         if let Some(version) = graded.versions.iter().find(|version| version.counts) {
-            ruling.time += &format!("; the earlier work that counts: {}", self.rules.show(&time(version)));
+            ruling.time += &format!("; the earlier work that counts: {}", self.show(version, graded));
+            // However late the latest work is, it earns less.
+            if ruling.error == Some(Reason::UnknownDelay) && graded.versions.last() == Some(version) {
+                ruling.error = None;
+            }
         }
         None
+    }
+
+    /// Returns the most exact time of a version, in words.
+    fn show(&self, version: &Version, graded: &Graded) -> String {
+        let times = times(version, graded);
+        let exact = times.iter().find(|time| matches!(time, Time::At(_)));
+        exact.or(times.first()).map_or("an unknown time".to_owned(), |time| self.rules.show(time))
     }
 
     fn after_deductions(&self, points: f64, tested: f64) -> f64 {
@@ -139,7 +182,7 @@ impl Comparison<'_> {
     }
 
     fn penalty(&self, time: Time) -> Option<f64> {
-        self.rules.least_penalty(time, self.extensions).ok()
+        self.rules.penalty_of(&[time], self.extensions).ok().map(|penalty| penalty.least)
     }
 
     /// A commit that restores or merges older files has their time. Returns the penalty of the last time at which other work stood.
@@ -153,42 +196,59 @@ impl Comparison<'_> {
         self.penalty(Time::At(ends.max()?))
     }
 
-    /// Returns the versions to compare, each with its penalty if that is known, the smallest first.
-    fn candidates(&self, versions: &[Version], latest: f64) -> Vec<(usize, Option<f64>)> {
+    /// Returns the versions with a smaller penalty than the `latest` work has, the oldest first.
+    fn candidates(&self, graded: &Graded, latest: f64) -> Vec<Candidate> {
         if latest == 0.0 {
             return Vec::new();
         }
-        let mut all =
-            Vec::from_iter(versions.iter().map(|version| self.penalty(time(version))).enumerate().rev());
-        let goes_on_later = |&(at, percent): &(usize, Option<f64>)| {
-            versions[at].until.clone().is_some_and(|until| self.penalty(Time::At(until)) > percent)
+
+        let versions = &graded.versions;
+        let candidate = |at: usize| {
+            let penalty = self.rules.penalty_of(&times(&versions[at], graded), self.extensions).ok();
+            Candidate { at, penalty }
         };
-        all.retain(|one| one.1 < Some(latest) && (!versions[one.0].is_rewritten || goes_on_later(one)));
-        let kind = |&(at, percent): &(usize, Option<f64>)| {
-            (percent, versions[at].is_replaced, versions[at].is_rewritten)
+        let goes_on_later = |one: &Candidate| {
+            versions[one.at].until.clone().is_some_and(|until| self.penalty(Time::At(until)) > one.percent())
         };
+        let mut all = Vec::from_iter((0..versions.len()).rev().map(candidate));
+        all.retain(|one| {
+            one.percent() < Some(latest) && (!versions[one.at].is_rewritten || goes_on_later(one))
+        });
+
+        // An upload with an uncertain penalty may be the last one with any penalty.
+        let kind = |one: &Candidate| (one.penalty, versions[one.at].is_rewritten);
         all.dedup_by(|older, newer| {
             kind(older) == kind(newer)
-                && !versions[older.0].is_replaced
-                && (versions[older.0].is_rewritten || !goes_on_later(older))
+                && (older.is_certain() || graded.origin.commit.is_some())
+                && (versions[older.at].is_rewritten || !goes_on_later(older))
         });
         all.reverse();
         all
     }
+}
 
-    fn is_undecided(&self, suites: &[SuiteGrade]) -> bool {
-        let tests =
-            || suites.iter().flat_map(|grade| grade.tests.iter().map(|record| (&*grade.suite, record)));
-        let causes = [cause::NOT_RUN, cause::TAMPERED, cause::REFUSED].map(Some);
-        machine::concern(tests()).is_some()
-            || tests().any(|(_, record)| causes.contains(&record.cause.as_deref()))
-            || self.grading.missing_in(suites).next().is_some()
+/// Returns the times of a version: those that it had as the latest work, or else that of its download.
+fn times(version: &Version, graded: &Graded) -> Vec<Time> {
+    // Canvas marks every late upload.
+    let flag = if version.late { Some(Time::Late) } else { graded.origin.attachment.map(|_| Time::Punctual) };
+    if version.times.is_empty() {
+        version.at.clone().map(Time::At).or(flag).into_iter().collect()
+    } else {
+        version.times.clone()
     }
 }
 
-fn time(version: &Version) -> Time {
-    let flag = if version.late { Time::Late } else { Time::Punctual };
-    version.at.clone().map_or(flag, Time::At)
+/// Returns the concerns about the latest work that matter although a version counts, since they may be why it earns less.
+fn concerns_that_stay(graded: &Graded, version: &Version) -> Vec<Reason> {
+    let mut concerns = graded.concerns();
+    if version.folder.is_some() {
+        concerns.retain(|concern| Stored::parse(&concern.stored()) != Stored::NewUpload);
+    }
+    if graded.replaced_hash.is_some() {
+        concerns
+            .push(Reason::inspect("the replacement counts as late, so earlier work earns more and counts"));
+    }
+    concerns
 }
 
 /// Puts the results of a version, with its own late penalty, in the place of the latest work's.
@@ -196,8 +256,9 @@ fn count(graded: &mut Graded, at: usize, percent: f64, note: String) {
     for (other, version) in graded.versions.iter_mut().enumerate() {
         version.counts = other == at;
     }
-    graded.counted = Some(earlier_folder(&graded.name, &graded.versions[at].id));
-    graded.suites = graded.versions[at].suites.clone().unwrap_or_default();
+    let Version { id, folder, suites, .. } = graded.versions[at].clone();
+    graded.counted = Some(folder.unwrap_or_else(|| earlier_folder(&graded.name, &id)));
+    graded.suites = suites.unwrap_or_default();
     graded.notes = vec![note];
     graded.refused = None;
     graded.doubts.clear();

@@ -168,9 +168,11 @@ pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
         let is_complete = waiting(&class, from, &marks).is_empty();
         let undeducted = students::undo_deductions(&class, &marks, roster.as_ref()).map(|(roster, _)| roster);
 
-        // The coming report must still see that the marks have changed.
+        // The coming report must still see that the marks have changed. Their times may be about the coming uploads.
         let baselines = ties.baselines.clone();
+        let times = ties.times.clone();
         students::decide(&mut class, &marks, undeducted.or(roster).as_ref(), &mut ties, is_complete)?;
+        ties.times.restore(times);
         if !baselines.is_empty() {
             ties.baselines = baselines;
         }

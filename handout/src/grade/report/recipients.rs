@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::console::listed;
-use crate::grade::review::student::Student;
+use crate::grade::review::student::{self, Student};
 use crate::grade::roster::{Matches, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, cents};
@@ -27,22 +27,31 @@ pub(crate) struct Heading {
     pub(crate) counted: usize,
 }
 
-/// Returns the students who get the points of a submission, or else its authors.
-fn readers<'a>(graded: &Graded, students: &'a [Student], roster: Option<&Roster>) -> Vec<&'a Student> {
-    let enrolled = || students.iter().filter(|student| student.row.is_some() || roster.is_none());
-    let members = Vec::from_iter(enrolled().filter(|one| one.submission.as_ref() == Some(&graded.name)));
-    let Some(roster) = roster.filter(|_| members.is_empty()) else { return members };
+/// Returns for each submission the students who get its points, or else its authors.
+fn readers<'a>(class: &Class, students: &'a [Student], roster: Option<&Roster>) -> Vec<Vec<&'a Student>> {
+    let by_submission = student::by_submission(students);
+    let by_row = BTreeMap::from_iter(students.iter().filter_map(|one| Some((one.row?, one))));
 
-    let entries = roster.matches(&mut [graded.clone()], &BTreeMap::new()).entries;
-    enrolled().filter(|one| one.row.is_some_and(|row| !entries[&row].own.is_empty())).collect()
+    let of = |graded: &Graded| {
+        let members = by_submission.get(&graded.name).into_iter().flatten().map(|at| &students[*at]);
+        let members = Vec::from_iter(members.filter(|one| one.row.is_some() || roster.is_none()));
+        match roster.filter(|_| members.is_empty()) {
+            Some(roster) => roster.authors(graded).iter().map(|row| by_row[row]).collect(),
+            None => members,
+        }
+    };
+    class.graded.iter().map(of).collect()
 }
 
-fn heading(class: &Class, at: usize, students: &[Student], roster: Option<&Roster>) -> Heading {
+/// `counted` is the submission that counts for the readers of this one.
+fn heading(
+    class: &Class,
+    at: usize,
+    counted: usize,
+    readers: &[&Student],
+    roster: Option<&Roster>,
+) -> Heading {
     let own = &class.graded[at];
-    let readers = readers(own, students, roster);
-    let counts = |work: &Graded| readers.iter().all(|one| one.submission.as_ref() == Some(&work.name));
-    let counted = class.graded.iter().position(counts).filter(|_| !readers.is_empty()).unwrap_or(at);
-
     let all = class.points();
     let earned = class.graded[counted].earned();
     let scaled = |points| roster.map_or(points, |roster| cents(points * roster.scale(all))).to_string();
@@ -70,7 +79,16 @@ fn heading(class: &Class, at: usize, students: &[Student], roster: Option<&Roste
 impl Recipients {
     pub(crate) fn of(class: &Class, students: &[Student], matched: Option<(&Roster, &Matches)>) -> Self {
         let roster = matched.map(|(roster, _)| roster);
-        let headings = (0..class.graded.len()).map(|at| heading(class, at, students, roster)).collect();
+        let positions = BTreeMap::from_iter(class.graded.iter().enumerate().map(|(at, one)| (&one.name, at)));
+        let mut headings = Vec::new();
+        for (at, readers) in readers(class, students, roster).iter().enumerate() {
+            let names = BTreeSet::from_iter(readers.iter().map(|one| one.submission.as_ref()));
+            let counted = match Vec::from_iter(names)[..] {
+                [Some(name)] => positions[name],
+                _ => at,
+            };
+            headings.push(heading(class, at, counted, readers, roster));
+        }
         let Some((roster, matches)) = matched else { return Self { headings, ..Self::default() } };
 
         let mut is_team = BTreeMap::new();

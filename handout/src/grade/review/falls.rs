@@ -1,4 +1,4 @@
-//! Finds the grades that fall although no newer upload, changed test or mark explains it.
+//! Finds the grades that fall although no newer upload that is on time, changed test or mark explains it.
 //!
 //! The folder keeps a baseline for each student: the last grade that needed no review, with the work and the tests that gave it. A
 //! lower grade leaves the baseline as it is, so the flag lasts until it is reviewed or the points are back.
@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::grade::marks::Applied;
+use crate::grade::marks::late::Ruling;
 use crate::grade::marks::names::Target;
 use crate::grade::review::reason::Reason;
 use crate::grade::review::student::Student;
@@ -46,6 +47,8 @@ struct Standing {
     /// Whether `[[total]]` sets it.
     #[serde(skip)]
     is_set: bool,
+    #[serde(skip)]
+    may_be_late: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -78,7 +81,12 @@ pub(crate) struct Standings {
 }
 
 impl Standings {
-    pub(crate) fn of(class: &Class, matched: Option<(&Roster, &Matches)>, applied: &Applied) -> Self {
+    pub(crate) fn of(
+        class: &Class,
+        matched: Option<(&Roster, &Matches)>,
+        applied: &Applied,
+        rulings: &[Ruling],
+    ) -> Self {
         let all = class.points().max(f64::MIN_POSITIVE);
         let maximum = matched.map_or(all, |(roster, _)| roster.maximum(all));
         let scale = matched.map_or(1.0, |(roster, _)| roster.scale(all));
@@ -100,6 +108,7 @@ impl Standings {
                             graded.carried.clone().unwrap_or(fingerprint.clone()),
                         ],
                         tested: graded.tested() / all,
+                        may_be_late: rulings[at].may_be_late,
                         ..plain
                     }
                 }
@@ -183,7 +192,8 @@ impl Baselines {
             let is_replaced = unmarked.work != new.work && old.team == new.team;
             let by_marks = new.is_set || is_replaced || now.grade(unmarked) >= now.grade(old);
             let by_tests = old.work == new.work && old.tests != new.tests && old.tested != new.tested;
-            if !(by_marks || by_tests || self.is_newer_upload(old, new)) {
+            let by_upload = !new.may_be_late && self.is_newer_upload(old, new);
+            if !(by_marks || by_tests || by_upload) {
                 let shares = [old.share, new.share];
                 falls.insert(
                     key.clone(),
@@ -229,6 +239,9 @@ fn cause(old: &Standing, new: &Standing) -> &'static str {
             "the team has changed, and another submission counts now"
         }
         (Some(old), Some(new)) if old.name != new.name => "another submission counts now",
+        (Some(earlier), Some(work)) if new.may_be_late && earlier != work && earlier.order <= work.order => {
+            "another upload counts now, which may be late"
+        }
         (Some(old), Some(new)) if old.hash != new.hash => {
             "other files count now, and they are not a newer upload"
         }

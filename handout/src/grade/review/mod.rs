@@ -5,6 +5,7 @@ pub(super) mod falls;
 pub(super) mod machine;
 pub(super) mod offers;
 pub(super) mod paste;
+mod platform;
 pub(super) mod questions;
 pub(super) mod reason;
 pub(super) mod student;

@@ -1,5 +1,7 @@
 //! Makes sure that pasting the offered lines lowers no grade.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
 
 use crate::grade::marks::Marks;
@@ -21,11 +23,12 @@ pub(crate) fn disarm(
     // Tables cannot be appended to an inline array, so pasting them would be an error too.
     let Ok(pasted) = Marks::parse(format!("{}\n{lines}", marks.text)) else { return Ok(()) };
     let after = decide(&pasted)?.students;
+    let after =
+        BTreeMap::from_iter(after.iter().map(|student| ((student.row, &student.name), grade(student))));
 
     let would_lose = |at: &usize| {
         let student = &decided.students[*at];
-        let is_same = |other: &&Student| other.row == student.row && other.name == student.name;
-        let new = after.iter().find(is_same).and_then(grade);
+        let new = after.get(&(student.row, &student.name)).copied().flatten();
         new.is_some() && (new < grade(student) || new < student.fallen_from)
     };
     for question in decided.attention.iter_mut().filter(|question| question.students.iter().any(would_lose)) {

@@ -8,7 +8,7 @@ use crate::grade::marks::typed::Typed;
 use crate::grade::marks::{self, Marks};
 use crate::grade::review::paste;
 use crate::grade::review::reason::{self, Reason};
-use crate::grade::review::student::Student;
+use crate::grade::review::student::{self, Student};
 use crate::grade::roster::{Matches, Problem, Roster};
 use crate::grade::store::grades::Graded;
 
@@ -54,19 +54,36 @@ pub(crate) fn only_earlier(name: &str) -> String {
 
 /// Makes the questions about a class.
 pub(crate) struct Questions<'a> {
-    pub(crate) class: &'a [Graded],
-    pub(crate) students: &'a [Student],
-    pub(crate) names: &'a Names<'a>,
-    pub(crate) marks: &'a Marks,
+    class: &'a [Graded],
+    students: &'a [Student],
+    names: &'a Names<'a>,
+    marks: &'a Marks,
+    by_submission: BTreeMap<&'a String, Vec<usize>>,
+    by_doubt: BTreeMap<&'a Reason, BTreeSet<usize>>,
 }
 
-impl Questions<'_> {
-    fn students(&self, fits: impl Fn(&Student) -> bool) -> Vec<usize> {
-        (0..self.students.len()).filter(|at| fits(&self.students[*at])).collect()
+impl<'a> Questions<'a> {
+    pub(crate) fn new(
+        class: &'a [Graded],
+        students: &'a [Student],
+        names: &'a Names<'a>,
+        marks: &'a Marks,
+    ) -> Self {
+        let mut by_doubt = BTreeMap::<_, BTreeSet<_>>::new();
+        for (at, student) in students.iter().enumerate() {
+            for doubt in &student.doubts {
+                by_doubt.entry(doubt).or_default().insert(at);
+            }
+        }
+        Self { class, students, names, marks, by_submission: student::by_submission(students), by_doubt }
+    }
+
+    fn with_doubt(&self, doubt: &Reason) -> Vec<usize> {
+        self.by_doubt.get(doubt).into_iter().flatten().copied().collect()
     }
 
     fn members(&self, submission: &String) -> Vec<usize> {
-        self.students(|student| student.submission.as_ref() == Some(submission))
+        self.by_submission.get(submission).cloned().unwrap_or_default()
     }
 
     /// Offers a review by name. That answers all flags of these students, so it waits for those that need more than a look.
@@ -76,6 +93,8 @@ impl Questions<'_> {
             "# First answer the flag about the grade in the roster.\n".to_owned()
         } else if reasons().any(Reason::needs_grading) {
             paste::alternative(&table)
+        } else if reasons().any(|reason| matches!(reason, Reason::MayBeTooLow { .. })) {
+            paste::disarmed(&table)
         } else {
             table
         }
@@ -129,7 +148,7 @@ impl Questions<'_> {
                 };
                 keep + &paste::alternative(&overwrite(grade))
             }
-            (_, Some(name)) => self.review_of(name),
+            (_, Some(name)) => self.review_of(name) + &reason.remedy(name),
             (_, None) => match identifiers.iter().find(is_exact) {
                 Some(name) => self.review(paste::zero("submissions", &[name]), &[at]),
                 None => paste::zero("reasons", &[&reason.to_string()]),
@@ -169,10 +188,10 @@ impl Questions<'_> {
                 proposed.extend(submissions);
                 self.team(roster, matches, problem)
             };
-            let mut students = self.students(|student| student.doubts.contains(&Reason::inspect(text)));
+            let mut students = self.with_doubt(&Reason::inspect(text));
             if students.is_empty() {
-                let names = Vec::from_iter(submissions.iter().map(|at| &self.class[*at].name));
-                students = self.students(|student| student.row.is_none() && names.contains(&&student.name));
+                students.extend(submissions.iter().flat_map(|at| self.members(&self.class[*at].name)));
+                students.retain(|at| self.students[*at].row.is_none());
             }
             Question { students, answer, ..Question::new(text.clone()) }
         };
@@ -210,19 +229,15 @@ impl Questions<'_> {
         }
 
         let name = |row: &usize| roster.identifiers(*row).next().unwrap_or_else(|| roster.student(*row));
-        let rows_of = |at: &usize| -> BTreeSet<usize> {
-            let entries = matches.entries.iter().filter(|(_, entry)| entry.candidates.contains(at));
-            entries.map(|(row, _)| *row).collect()
-        };
+        let rows_of = |at: &usize| BTreeSet::from_iter(matches.authors(*at).map(|(row, _)| *row));
         let mut rows = rows_of(at);
         if problem.rows.len() == 1 {
             rows.extend(roster.with_teams(&problem.rows));
         }
         let mut members = Vec::from_iter(rows.iter().map(name));
-        let has_teams = matches.entries.values().any(|entry| !entry.team.is_empty());
         let advice = match problem.rows.len() {
             _ if !others.is_empty() => "Give the members to the submission that counts.".to_owned(),
-            0 if members.is_empty() && has_teams => {
+            0 if members.is_empty() && matches.has_teams => {
                 let advice =
                     "# If its uploader has dropped the course, add the remaining teammates as members.\n";
                 return advice.to_owned() + &paste::alternative(&self.give(*at, &[]));
@@ -242,7 +257,7 @@ impl Questions<'_> {
 
     /// Returns the question about a mark that could not be applied.
     pub(crate) fn of_mark(&self, problem: &str, reason: &Reason) -> Question {
-        let students = self.students(|student| student.doubts.contains(reason));
+        let students = self.with_doubt(reason);
         Question { students, ..Question::new(format!("{}: {problem}", marks::FILE)) }
     }
 

@@ -8,6 +8,7 @@ use crate::grade::review::paste;
 const CELL: &str = "the grade in the roster";
 const FELL: &str = "the computed grade fell";
 pub(crate) const HOME_RUN: &str = "its author had";
+pub(crate) const NEW_UPLOAD: &str = "a new upload counts instead of a replacement";
 pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
 
 /// See the module. Each reason with a remedy of its own has a variant.
@@ -24,9 +25,9 @@ pub(crate) enum Reason {
     OtherCommit { until: String },
     #[error("if its {extension} is new, run `grade` again with `--resume`")]
     ExtensionWithoutCommit { extension: String },
-    /// Work that does not count would earn `points`.
+    /// The student may deserve more, so no review is offered. `remedy` has comments for `marks.toml`.
     #[error("{text}")]
-    BetterEarlierWork { text: String, points: String },
+    MayBeTooLow { text: String, remedy: String },
     #[error("its times disagree ({times}), so the first applies; add `[[submitted]]` or `[[extension]]`")]
     TimesDisagree { times: String },
     #[error("the time is unknown; add `[[submitted]]`, or a column `submitted` to the roster")]
@@ -54,6 +55,10 @@ pub(crate) enum Reason {
 impl Reason {
     pub(crate) fn inspect(text: impl Into<String>) -> Self {
         Self::Inspect(text.into())
+    }
+
+    pub(crate) fn may_be_too_low(text: impl Into<String>) -> Self {
+        Self::MayBeTooLow { text: text.into(), remedy: String::new() }
     }
 
     /// Returns the text that reviews are matched with. In released folders, it ends with advice that is no longer given.
@@ -104,7 +109,7 @@ impl Reason {
         match self {
             Self::Machine { .. } => "# Or run its tests again, with `cargo handout regrade`.\n".to_owned(),
             Self::TimesDisagree { .. } => paste::alternative(&paste::submitted(submission)),
-            Self::BetterEarlierWork { points, .. } => paste::alternative(&paste::total(submission, points)),
+            Self::MayBeTooLow { remedy, .. } => remedy.clone(),
             _ => String::new(),
         }
     }
@@ -121,6 +126,7 @@ pub(crate) enum Stored {
     HomeRun,
     Cell,
     Fell,
+    NewUpload,
     NoCommit,
     Other,
 }
@@ -131,6 +137,7 @@ impl Stored {
             _ if text.starts_with(HOME_RUN) => Self::HomeRun,
             _ if text.starts_with(CELL) => Self::Cell,
             _ if text.starts_with(FELL) => Self::Fell,
+            _ if text.starts_with(NEW_UPLOAD) => Self::NewUpload,
             _ if text.contains(NO_COMMIT) => Self::NoCommit,
             _ => Self::Other,
         }

@@ -1,5 +1,7 @@
 //! A student's line in the reports: the points and their grounds.
 
+use std::collections::BTreeMap;
+
 use crate::grade::review::reason::{self, Reason};
 
 /// A row of the roster, or a submission that belongs to none.
@@ -39,4 +41,13 @@ impl Student {
         let flags = reason::joined(&doubts);
         [name, submission.unwrap_or_default(), points, identity, team, time, deadline, flags]
     }
+}
+
+/// Returns the positions of the students who have each submission.
+pub(crate) fn by_submission(students: &[Student]) -> BTreeMap<&String, Vec<usize>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for (at, student) in students.iter().enumerate() {
+        student.submission.iter().for_each(|name| all.entry(name).or_default().push(at));
+    }
+    all
 }

@@ -10,6 +10,7 @@ use crate::grade::marks::{Applied, Marks, misfits};
 use crate::grade::report::recipients::Recipients;
 use crate::grade::review::enrollment::notice_returns;
 use crate::grade::review::falls::{self, Baselines, Fall, Standings};
+use crate::grade::review::platform::Deducted;
 use crate::grade::review::questions::{Question, Questions};
 use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::review::student::Student;
@@ -49,7 +50,7 @@ pub(crate) fn decide(
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
 
-    let Stale { reviews, doubts } =
+    let Stale { reviews, doubts, times } =
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
     if let Some(matched) = matched {
@@ -60,15 +61,24 @@ pub(crate) fn decide(
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
+    ties.times.update(&class.graded, &rulings, &times);
     misfits::check_names(&class.graded, matched, &mut ties.meant, &mut applied);
     if let Some(matched) = matched {
         misfits::check_members(matched, &mut applied);
         ties.baselines.add_exported(matched, class.points());
     }
-    let standings = Standings::of(class, matched, &applied);
+    let standings = Standings::of(class, matched, &applied, &rulings);
     let falls = ties.baselines.falls(&standings, with_old_marks.as_ref());
 
+    let deducted = matched.filter(|_| marks.platform_deducts());
     let mut review = Review {
+        deducted: deducted.map(|(roster, matches)| Deducted {
+            class,
+            roster,
+            matches,
+            applied: &applied,
+            rulings: &rulings,
+        }),
         class,
         marks,
         applied: &applied,
@@ -117,7 +127,7 @@ pub(crate) fn decide(
     ties.baselines.marks.clone_from(&marks.text);
     let recipients = Recipients::of(class, &students, matched);
 
-    let questions = Questions { class: &class.graded, students: &students, names: &names, marks };
+    let questions = Questions::new(&class.graded, &students, &names, marks);
     let mut attention = Vec::new();
     for at in 0..class.graded.len() {
         let concerns = review.open(Target::Submission(at), review.concerns(at));
@@ -170,6 +180,7 @@ struct Review<'a> {
     applied: &'a Applied,
     rulings: &'a [Ruling],
     falls: &'a BTreeMap<String, Fall>,
+    deducted: Option<Deducted<'a>>,
     is_complete: bool,
     /// The doubts that reviews have answered.
     answered: BTreeMap<Target, BTreeSet<String>>,
@@ -281,7 +292,13 @@ impl Review<'_> {
         }
         let own = self.class.graded[at].concerns().into_iter().chain(self.of_marks(Target::Submission(at)));
         let fall = self.falls.get(&self.class.graded[at].name).map(Fall::reason);
-        own.chain(self.rulings[at].doubts.iter().cloned()).chain(fall).collect()
+        let mut concerns = Vec::from_iter(own.chain(self.rulings[at].doubts.iter().cloned()).chain(fall));
+
+        // A total overrides the points of any work.
+        if self.applied.totals.contains(&Target::Submission(at)) {
+            concerns.retain(|concern| !matches!(concern, Reason::MayBeTooLow { .. }));
+        }
+        concerns
     }
 
     /// Returns the doubts about a student that are not those of the submission.
@@ -291,33 +308,39 @@ impl Review<'_> {
         }
         let mut doubts = entry.doubts.clone();
         doubts.extend(roster.contradiction(row, entry));
+        let mut doubts = Vec::from_iter(doubts.into_iter().map(Reason::Inspect));
 
         if let Some(at) = entry.submission {
             if let Some(better) = entry.candidates.iter().find(|other| self.would_earn_more(**other, at)) {
                 let [latest, better] = [at, *better].map(|at| &self.class.graded[at].name);
-                doubts.push(format!("the latest submission counts, but earns less: {latest} after {better}"));
+                let text = format!("the latest submission counts, but earns less: {latest} after {better}");
+                doubts.push(Reason::may_be_too_low(text));
             }
+            doubts.extend(self.deducted.iter().flat_map(|deducted| deducted.doubts(row, at)));
         } else {
             if self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some() {
-                doubts.push("no submission, but an extension".to_owned());
+                doubts.push(Reason::inspect("no submission, but an extension"));
             }
             if self.would_overwrite(roster, row) {
-                doubts.push("no submission, but an award and a grade in the roster; the grade stays".into());
+                let text = "no submission, but an award and a grade in the roster; the grade stays";
+                doubts.push(Reason::inspect(text));
             }
         }
 
-        let doubts = doubts.into_iter().map(Reason::Inspect).chain(self.of_marks(Target::Absent(row)));
+        let doubts = doubts.into_iter().chain(self.of_marks(Target::Absent(row)));
         doubts.chain(self.kept_grades(roster, row, entry)).chain(self.fall(roster, row, entry)).collect()
     }
 
-    /// Returns a student's fall, unless the question about the platform's grade covers it, or the submission may yet be graded.
+    /// Returns a student's fall, unless a question about the platform's grade or an earlier upload covers it, or the submission may yet be graded.
     fn fall(&self, roster: &Roster, row: usize, entry: &Entry) -> Option<Reason> {
         let fall = self.falls.get(&falls::key(roster, row))?;
         let is_known = self.is_complete || entry.submission.is_some();
         let is_overwritten =
             entry.submission.is_none() && self.overwrites(roster, row, roster.grade(row).as_deref());
-        (is_known && !is_overwritten && self.kept_grades(roster, row, entry).is_empty())
-            .then(|| fall.reason())
+        let deducted = self.deducted.as_ref().zip(entry.submission);
+        let is_covered = !self.kept_grades(roster, row, entry).is_empty()
+            || deducted.is_some_and(|(deducted, at)| deducted.earlier_upload(row, at).is_some());
+        (is_known && !is_overwritten && !is_covered).then(|| fall.reason())
     }
 
     /// Compares an earlier submission of a team with the one that counts, which alone has got the marks that name the team.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::grade::intake::dates::Written;
 use crate::grade::marks::Marks;
-use crate::grade::marks::late::Time;
+use crate::grade::marks::late::{Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::review::falls::Baselines;
 use crate::grade::roster::{Entry, Matches, Roster};
@@ -42,6 +42,37 @@ pub(crate) struct Ties {
     pub(crate) meant: BTreeMap<String, BTreeSet<String>>,
     #[serde(default)]
     pub(crate) baselines: Baselines,
+    #[serde(default)]
+    pub(crate) times: Times,
+}
+
+/// The times of the latest uploads. The roster and the marks no longer have these once a student uploads again.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Times(BTreeMap<String, Vec<Time>>);
+
+impl Times {
+    fn key(graded: &Graded) -> String {
+        serde_json::json!([graded.name, graded.uploaded(), graded.origin.order()]).to_string()
+    }
+
+    pub(crate) fn of(&self, graded: &Graded) -> &[Time] {
+        self.0.get(&Self::key(graded)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Records the current times, except the `stale` ones, which are those of other uploads.
+    pub(crate) fn update(&mut self, class: &[Graded], rulings: &[Ruling], stale: &BTreeSet<Target>) {
+        let entry = |(at, graded): (usize, &Graded)| {
+            let is_stale = stale.contains(&Target::Submission(at));
+            let times = if is_stale { self.of(graded) } else { &rulings[at].times };
+            (!times.is_empty()).then(|| (Self::key(graded), times.to_vec()))
+        };
+        self.0 = class.iter().enumerate().filter_map(entry).collect();
+    }
+
+    /// Puts back the times that were recorded before.
+    pub(crate) fn restore(&mut self, before: Self) {
+        self.0.extend(before.0);
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -62,6 +93,8 @@ pub(crate) struct Stale {
     pub(crate) reviews: BTreeSet<String>,
     /// The doubts about all other statements, which still apply.
     pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
+    /// The submissions whose time is one of these.
+    pub(crate) times: BTreeSet<Target>,
 }
 
 impl Ties {
@@ -103,9 +136,8 @@ impl Ties {
             for (row, entry) in &matches.entries {
                 let is_uploader = entry.submission.is_some_and(|at| entry.own.contains_key(&at));
                 let has_a_say = is_uploader || entry.own.is_empty() && !roster.times(*row).is_empty();
-                let is_time_used =
-                    has_a_say && marks.has_late_policy() && !stated.contains(&matches.target(*row));
-                update.row(roster, *row, entry, is_time_used);
+                let gives_time = has_a_say && !stated.contains(&matches.target(*row));
+                update.row(roster, *row, entry, gives_time, marks);
             }
         }
         update.stale
@@ -177,6 +209,9 @@ impl Update<'_> {
             if !self.is_stale(statement(table, &content, name), count, now) {
                 continue;
             }
+            if table == "submitted" {
+                self.stale.times.extend(targets.iter().flatten());
+            }
             if table == "reviewed" {
                 self.stale.reviews.insert(name.to_owned());
             } else {
@@ -187,7 +222,7 @@ impl Update<'_> {
     }
 
     /// Checks that a row's time and its upload change together.
-    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, is_time_used: bool) {
+    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, gives_time: bool, marks: &Marks) {
         let (key, times) = (roster.key(row), roster.times(row));
         if times.is_empty() && !roster.is_on_time_by_default() {
             return;
@@ -201,7 +236,7 @@ impl Update<'_> {
         let Some(at) = entry.submission else {
             // Otherwise the time is about an upload that has yet to be downloaded.
             let is_about_download =
-                entry.problem.is_some() || times.iter().all(|clue| is_no_delay(&clue.value));
+                entry.problem.is_some() || times.iter().all(|clue| clue.value.is_no_delay());
             self.is_stale(time, 1, self.uploads.unmatched().filter(|_| is_about_download));
             return;
         };
@@ -210,11 +245,14 @@ impl Update<'_> {
         let target = Target::Submission(at);
         // Whichever of the two has changed alone stays untied, so that the other can catch up.
         if self.is_stale(time.clone(), 1, Some(hash.clone())) {
-            if is_time_used && !graded.origin.is_dated() {
+            let is_wrong = gives_time && !graded.origin.is_dated();
+            self.stale.times.extend(is_wrong.then_some(target));
+            if is_wrong && marks.has_late_policy() {
                 self.doubt(target, "the upload has changed, but its time in the roster has not");
             }
         } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
             self.new.remove(&time);
+            self.stale.times.insert(target);
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
         }
     }
@@ -222,10 +260,6 @@ impl Update<'_> {
 
 fn statement(table: &str, content: &str, name: &str) -> String {
     format!("{table} {content}: {name}")
-}
-
-fn is_no_delay(time: &Time) -> bool {
-    matches!(time, Time::Days(text) | Time::Lateness(text) if text.chars().all(|c| "0:.,".contains(c)))
 }
 
 /// Returns the same text for each spelling of a time, since spreadsheets change that.

@@ -26,6 +26,8 @@ struct Record {
     /// The student's [key](Roster::key).
     key: String,
     name: Option<String>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    former_names: BTreeSet<String>,
     /// Both by [`folded`] heading.
     ids: BTreeMap<String, String>,
     cells: BTreeMap<String, String>,
@@ -42,7 +44,13 @@ impl Added {
         // The export may have a column, but lack some of its students.
         let record = |row: usize| {
             let cells = columns().map(|at| (folded(&old.header[at]), old.rows[row][at].clone()));
-            Record { key: roster.key(row), name: old.name(row), ids: ids(old, row), cells: cells.collect() }
+            Record {
+                key: roster.key(row),
+                name: old.name(row),
+                former_names: old.names(row).skip(1).collect(),
+                ids: ids(old, row),
+                cells: cells.collect(),
+            }
         };
         let mut students = Vec::from_iter(old.students().map(record));
 
@@ -57,6 +65,12 @@ impl Added {
         let mut records = BTreeMap::new();
         for record in self.students.iter().rev() {
             records.extend(record.row(table, &index).map(|row| (row, record)));
+        }
+
+        for (row, record) in &records {
+            let names = record.name.iter().chain(&record.former_names);
+            let former = names.filter(|name| table.name(*row).is_some_and(|own| own != **name));
+            table.former_names.insert(*row, former.cloned().collect());
         }
 
         for (at, heading) in &self.headings {

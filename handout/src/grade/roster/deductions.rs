@@ -13,6 +13,12 @@ impl Roster {
             || self.times(row).iter().any(|clue| matches!(clue.value, Time::Delay(..)))
     }
 
+    /// Returns a row's grade after the platform's deduction, if these points were imported for it.
+    pub(crate) fn after_deduction(&self, row: usize, imported: f64) -> Option<f64> {
+        let cell = self.grade(row).filter(|cell| number(cell) == Some(imported))?;
+        number(self.deducted.get(&row).unwrap_or(&cell))
+    }
+
     /// Returns the roster with the grades that were imported for late students, and a line for each deduction that this undoes.
     pub(crate) fn before_deductions(&self, matches: &Matches, class: &[Graded]) -> (Self, Vec<String>) {
         let mut roster = self.clone();
@@ -36,6 +42,7 @@ impl Roster {
             if let Some(imported) = history.before_deduction(&self.key(*row), &exported, is_own) {
                 lines.push(format!("{}: {exported} instead of {imported}", listed([self.student(*row)])));
                 roster.table.rows[*row][self.column] = imported;
+                roster.deducted.insert(*row, exported);
             }
         }
         (roster.compared_with_history(), lines)

@@ -16,11 +16,17 @@ impl People<'_> {
     pub(super) fn find(self, person: &Person) -> Option<Hit> {
         let index = self.index;
         let team = || index.team(Key::Team, &person.name).or_else(|| index.team(Key::Group, &person.name));
-        let by_name = || index.get(Key::Name, &person.name).into_iter().chain(team()).reduce(Hit::or);
+        let renamed = || {
+            person
+                .names()
+                .find_map(|name| index.get(Key::Name, name).or_else(|| index.get(Key::FormerName, name)))
+        };
+        let by_name =
+            || index.get(Key::Name, &person.name).into_iter().chain(team()).reduce(Hit::or).or_else(renamed);
         // A number from another system may be somebody else's, so the name must not contradict it.
         let confirmed = |key, number: u64| {
             let hit = index.get(key, &number.to_string())?;
-            hit.rows.iter().all(|row| self.may_be_called(*row, &person.name)).then_some(hit)
+            hit.rows.iter().all(|row| self.may_be(*row, person)).then_some(hit)
         };
         match (person.canvas, person.moodle) {
             // A student who is missing from the platform's own export must not get the row of a namesake.
@@ -60,16 +66,19 @@ impl People<'_> {
     }
 
     /// Returns whether a platform's name for an upload fits a row: the row's name in any order or with additions, one of its teams,
-    /// or Moodle's name under anonymous marking.
-    pub(super) fn may_be_called(self, row: usize, name: &str) -> bool {
-        let Some(own) = self.table.name(row) else { return true };
-        let (all, parts) = (squeezed(name), words(name));
-        let own = words(&own);
-        let is_reordered = own.concat().len() == all.len() && own.iter().all(|word| all.contains(word));
-        is_reordered
-            || all == "participant"
-            || !own.is_empty() && own.iter().all(|word| parts.contains(word))
-            || !self.index.has(Key::Moodle) && self.team_called(row, name).is_some()
+    /// or Moodle's name under anonymous marking. Former names count on both sides.
+    pub(super) fn may_be(self, row: usize, person: &Person) -> bool {
+        let fits = |own: &str, name: &str| {
+            let (all, parts) = (squeezed(name), words(name));
+            let own = words(own);
+            let is_reordered = own.concat().len() == all.len() && own.iter().all(|word| all.contains(word));
+            is_reordered || !own.is_empty() && own.iter().all(|word| parts.contains(word))
+        };
+
+        self.table.name(row).is_none()
+            || self.table.names(row).any(|own| person.names().any(|name| fits(&own, name)))
+            || squeezed(&person.name) == "participant"
+            || !self.index.has(Key::Moodle) && self.team_called(row, &person.name).is_some()
     }
 
     /// Returns the team or group of a row that Canvas would give this name.
@@ -88,8 +97,7 @@ impl People<'_> {
         let key = if self.index.has(Key::Canvas) { Key::Canvas } else { Key::Id };
         let rows = |user: u64| self.index.get(key, &user.to_string()).map(|hit| hit.rows).unwrap_or_default();
         let (own, others) = (person.canvas.map(rows).unwrap_or_default(), rows(other));
-        let is_named =
-            own.iter().any(|row| self.table.name(*row).is_some() && self.may_be_called(*row, &person.name));
+        let is_named = own.iter().any(|row| self.table.name(*row).is_some() && self.may_be(*row, person));
         if own.is_empty() && !others.is_empty() {
             // The first number is the end of the name, or it is the user.
             person.name = match (origin.attachment == Some(other), person.canvas) {

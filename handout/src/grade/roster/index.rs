@@ -18,6 +18,8 @@ pub(super) enum Key {
     /// The part of an e-mail address before the `@`.
     Mailbox,
     Name,
+    /// A name in an earlier roster. It counts only if nobody has it now.
+    FormerName,
     Team,
     Group,
     /// The words of a team or a group, since platforms and file systems change punctuation.
@@ -39,7 +41,7 @@ pub(super) fn squeezed(text: &str) -> String {
 impl Key {
     pub(super) fn normal(self, text: &str) -> String {
         match self {
-            Self::Name | Self::CanvasTeam => squeezed(text),
+            Self::Name | Self::FormerName | Self::CanvasTeam => squeezed(text),
             Self::Team | Self::Group => text.trim().nfc().collect(),
             Self::TeamWords | Self::GroupWords => words(text).join(" "),
             Self::SimilarTeam => {
@@ -69,6 +71,7 @@ impl Key {
             Self::Id => "ID",
             Self::Mailbox => "address",
             Self::Name | Self::Loose => "name",
+            Self::FormerName => "former name",
             Self::Team | Self::TeamWords | Self::CanvasTeam | Self::SimilarTeam => "team",
             Self::Group | Self::GroupWords => "group",
         }
@@ -171,6 +174,9 @@ impl Index {
             for name in table.name(row).iter().flat_map(|name| rotations(name)) {
                 index.add(row, &[Key::Name, Key::Loose], &name);
             }
+            for name in table.former_names.get(&row).into_iter().flatten().flat_map(|name| rotations(name)) {
+                index.add(row, &[Key::FormerName], &name);
+            }
             for (role, key) in [(Role::Team, Key::Team), (Role::Group, group)] {
                 for name in table.cells(row, role) {
                     // `0` usually means no team, but teams may be numbered from it.
@@ -249,7 +255,9 @@ impl Index {
     /// Finds a student or a team. A group may be a tutorial group, so it is the last resort.
     pub(super) fn any(&self, text: &str) -> Option<Hit> {
         let hits = self.student(text).into_iter().chain(self.team(Key::Team, text));
-        hits.reduce(Hit::or).or_else(|| self.team(Key::Group, text))
+        hits.reduce(Hit::or)
+            .or_else(|| self.team(Key::Group, text))
+            .or_else(|| self.get(Key::FormerName, text))
     }
 
     /// Returns the rows that a name or its longest parts resemble, as in `lab1-ada-final`.

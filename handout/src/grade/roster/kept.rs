@@ -97,7 +97,7 @@ impl Roster {
             }
             kept.out_of = options.out_of.or(kept.out_of);
             let roster = Self::new(kept, options.column.as_deref())?;
-            if let Some((given, stated)) = options.out_of.zip(roster.stated_maximum())
+            if let Some((given, stated)) = options.out_of.zip(roster.stated_maximum)
                 && given != stated
             {
                 note(format!(
@@ -131,8 +131,8 @@ impl Roster {
             );
         }
 
-        let stated = self.stated_maximum();
-        let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
+        let stated = self.stated_maximum;
+        let has_changed = stated.is_some() && stated != before.stated_maximum && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {
             self.kept.out_of = None;
         }

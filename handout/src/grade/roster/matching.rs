@@ -6,6 +6,7 @@ use super::identity::People;
 use super::index::{Hit, Key, Rows};
 use super::table::Role;
 use crate::console::listed;
+use crate::grade::intake::origin::Person;
 use crate::grade::marks::names::Target;
 use crate::grade::marks::typed::Typed;
 use crate::grade::store::grades::Graded;
@@ -15,6 +16,9 @@ use crate::grade::store::grades::Graded;
 pub(crate) struct Matches {
     /// An entry for each student, by row.
     pub(crate) entries: BTreeMap<usize, Entry>,
+    /// The rows that have each submission among their candidates.
+    rows: BTreeMap<usize, Vec<usize>>,
+    pub(crate) has_teams: bool,
     /// The submission that counts in place of another.
     pub(crate) superseded: BTreeMap<usize, usize>,
     /// The things that only a change of the roster or of `[[team]]` resolves.
@@ -53,7 +57,12 @@ pub(crate) struct Entry {
 impl Matches {
     /// Returns the students who get the points of a submission, by row.
     pub(crate) fn members(&self, at: usize) -> impl Iterator<Item = (&usize, &Entry)> {
-        self.entries.iter().filter(move |(_, entry)| entry.submission == Some(at))
+        self.authors(at).filter(move |(_, entry)| entry.submission == Some(at))
+    }
+
+    /// Returns the students who have a submission among their candidates, by row.
+    pub(crate) fn authors(&self, at: usize) -> impl Iterator<Item = (&usize, &Entry)> {
+        self.rows.get(&at).into_iter().flatten().map(|row| (row, &self.entries[row]))
     }
 
     pub(crate) fn target(&self, row: usize) -> Target {
@@ -87,15 +96,7 @@ pub(super) fn matches(people: People<'_>, class: &[Graded], teams: &BTreeMap<usi
     let problems =
         people.table.problems.iter().map(|text| Problem { text: text.clone(), ..Problem::default() });
     let matches = Matches { entries, problems: problems.collect(), ..Matches::default() };
-    let mut matcher = Matcher {
-        people,
-        class,
-        matches,
-        named: BTreeMap::new(),
-        disputed: BTreeMap::new(),
-        of_teams: BTreeSet::new(),
-        absence: None,
-    };
+    let mut matcher = Matcher::new(people, class, matches);
     for at in 0..class.len() {
         match teams.get(&at) {
             Some(members) => matcher.add_named(at, members),
@@ -115,10 +116,40 @@ pub(super) fn matches(people: People<'_>, class: &[Graded], teams: &BTreeMap<usi
     }
     let counted: BTreeSet<usize> = matches.entries.values().filter_map(|entry| entry.submission).collect();
     matches.superseded.retain(|old, _| !counted.contains(old));
+
+    matches.has_teams = matches.entries.values().any(|entry| !entry.team.is_empty());
+    for (row, entry) in &matches.entries {
+        entry.candidates.iter().for_each(|at| matches.rows.entry(*at).or_default().push(*row));
+    }
     matches
 }
 
-impl Matcher<'_> {
+/// Returns the rows that a submission names by itself, without looking at any other.
+pub(super) fn authors(people: People<'_>, graded: &Graded) -> Rows {
+    let mut matcher = Matcher::new(people, std::slice::from_ref(graded), Matches::default());
+    matcher.add_authors(0);
+    matcher
+        .matches
+        .entries
+        .into_iter()
+        .filter(|(_, entry)| !entry.own.is_empty())
+        .map(|(row, _)| row)
+        .collect()
+}
+
+impl<'a> Matcher<'a> {
+    fn new(people: People<'a>, class: &'a [Graded], matches: Matches) -> Self {
+        Self {
+            people,
+            class,
+            matches,
+            named: BTreeMap::new(),
+            disputed: BTreeMap::new(),
+            of_teams: BTreeSet::new(),
+            absence: None,
+        }
+    }
+
     fn entry(&mut self, row: usize) -> &mut Entry {
         self.matches.entries.entry(row).or_default()
     }
@@ -132,7 +163,8 @@ impl Matcher<'_> {
             self.entry(row).problem.get_or_insert_with(|| problem.clone());
         }
         let problem = Problem { text: problem, submissions: vec![at], rows: rows.clone() };
-        if !self.matches.problems.contains(&problem) {
+        let mut own = self.matches.problems.iter().rev().take_while(|other| other.submissions == [at]);
+        if !own.any(|other| *other == problem) {
             self.matches.problems.push(problem);
         }
     }
@@ -197,9 +229,9 @@ impl Matcher<'_> {
                     && people.table.is_canvas()
                     && !people.index.has(Key::Team);
                 let hit = self.accept(at, &what, hit, is_complete);
-                hits.extend(hit.map(|hit| {
-                    if person.canvas.is_some() { self.group_of(at, &person.name, hit) } else { hit }
-                }));
+                hits.extend(
+                    hit.map(|hit| if person.canvas.is_some() { self.group_of(at, person, hit) } else { hit }),
+                );
             }
         }
         let teams: BTreeSet<_> =
@@ -226,7 +258,8 @@ impl Matcher<'_> {
     }
 
     /// Checks the name of a Canvas upload, which is the group's in a group assignment. The download lacks the other members.
-    fn group_of(&mut self, at: usize, name: &str, hit: Hit) -> Hit {
+    fn group_of(&mut self, at: usize, person: &Person, hit: Hit) -> Hit {
+        let name = &person.name;
         let (people, Some(&row)) = (self.people, hit.rows.first()) else { return hit };
         if let Some(team) = people.team_called(row, name) {
             self.of_teams.insert(at);
@@ -236,7 +269,7 @@ impl Matcher<'_> {
                 hit
             };
         }
-        if people.may_be_called(row, name) {
+        if people.may_be(row, person) {
             return hit;
         }
         self.of_teams.insert(at);
@@ -299,9 +332,11 @@ impl Matcher<'_> {
         let is_superseded = |at: &usize| {
             let (old, new) = (&class[*at], &class[*latest]);
             let is_older = old.origin.order() != (None, None) && old.origin.order() < new.origin.order();
-            old.hash == new.hash
-                || is_older
-                    && (is_team || old.origin.people.iter().any(|person| new.origin.people.contains(person)))
+            let is_author = |person: &Person| {
+                let has_id = |other: &Person| person.id().is_some() && other.id() == person.id();
+                new.origin.people.iter().any(|other| other == person || has_id(other))
+            };
+            old.hash == new.hash || is_older && (is_team || old.origin.people.iter().any(is_author))
         };
         if !others.iter().all(is_superseded) {
             let names = listed(candidates.iter().map(|at| &class[*at].name));

@@ -62,11 +62,14 @@ pub(crate) struct Roster {
     /// The column for the points.
     column: usize,
     is_new_column: bool,
+    stated_maximum: Option<f64>,
     /// The reason to doubt that a new column is meant.
     question: Option<String>,
     /// The filled cells that are the grader's own.
     own: Cells,
     undone: Cells,
+    /// The exported grades that the platform's late policy has lowered, by row. The table has the imported ones.
+    deducted: BTreeMap<usize, String>,
 }
 
 /// A filled roster.
@@ -92,19 +95,19 @@ fn normal(cell: &str) -> String {
     number(cell).map_or_else(|| cell.trim().to_owned(), |points| cents(points).to_string())
 }
 
-impl Roster {
-    fn stated_maximum(&self) -> Option<f64> {
-        let Self { table, column, .. } = self;
-        match (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
-            Some(row) => number(&table.rows[row][*column]),
-            None => table
-                .cells(0, Role::Maximum)
-                .next()
-                .and_then(number)
-                .or_else(|| column::assignment(&table.header[*column])?.1),
-        }
+/// Returns the maximum that a table states for a column.
+fn stated_maximum(table: &Table, column: usize) -> Option<f64> {
+    match (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
+        Some(row) => number(&table.rows[row][column]),
+        None => table
+            .cells(0, Role::Maximum)
+            .next()
+            .and_then(number)
+            .or_else(|| column::assignment(&table.header[column])?.1),
     }
+}
 
+impl Roster {
     /// Parses a roster. `named` is the `--column` of this run.
     fn new(mut kept: Kept, named: Option<&str>) -> Result<Self> {
         ensure!(kept.out_of.is_none_or(|most| most > 0.0 && most.is_finite()), "`--out-of` must be above 0");
@@ -131,12 +134,14 @@ impl Roster {
             kept,
             index,
             keys,
+            stated_maximum: stated_maximum(&table, column),
             table,
             column,
             is_new_column,
             question,
             own: Cells::new(),
             undone: Cells::new(),
+            deducted: BTreeMap::new(),
         };
         Ok(roster.compared_with_history())
     }
@@ -221,6 +226,12 @@ impl Roster {
         matching::matches(people, class, teams)
     }
 
+    /// Returns the rows that a submission names by itself.
+    pub(crate) fn authors(&self, graded: &Graded) -> BTreeSet<usize> {
+        let people = People { table: &self.table, index: &self.index };
+        matching::authors(people, graded)
+    }
+
     /// Returns whether an author in the download is a team, if the roster knows the author.
     pub(crate) fn is_team(&self, person: &Person) -> Option<bool> {
         People { table: &self.table, index: &self.index }.find(person).map(|hit| hit.is_team)
@@ -261,12 +272,12 @@ impl Roster {
 
     /// Returns the grade that stands for full marks. Until `--out-of` is given, a maximum in the roster has a flag of its own.
     pub(crate) fn maximum(&self, all: f64) -> f64 {
-        self.kept.out_of.map_or(all, |most| most.max(self.stated_maximum().unwrap_or(most)))
+        self.kept.out_of.map_or(all, |most| most.max(self.stated_maximum.unwrap_or(most)))
     }
 
     /// Returns a row's grade in the export as a share of the maximum.
     pub(crate) fn exported_share(&self, row: usize, all: f64) -> Option<f64> {
-        let maximum = self.stated_maximum().unwrap_or(self.maximum(all));
+        let maximum = self.stated_maximum.unwrap_or(self.maximum(all));
         Some(number(&self.grade(row)?)? / maximum).filter(|share| share.is_finite())
     }
 
@@ -358,7 +369,7 @@ impl Roster {
         let (scale, importer) = (self.scale(all), Importer::of(&table));
         let decimal = if table.delimiter == b';' { "," } else { "." };
         let cell = |points: f64| cents(points).to_string().replace('.', decimal);
-        let stated = self.stated_maximum();
+        let stated = self.stated_maximum;
         if let Some(row) =
             (0..table.rows.len()).find(|row| stated.is_none() && table.is_points_possible(*row))
         {

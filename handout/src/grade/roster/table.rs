@@ -1,5 +1,7 @@
 //! A roster as a table: read from any CSV that a platform or a spreadsheet saves, and written for import.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use anyhow::{Context, Result, ensure};
 use unicode_normalization::UnicodeNormalization;
 
@@ -98,6 +100,8 @@ pub(super) struct Table {
     pub(super) delimiter: u8,
     /// The rows that could not be read, in words.
     pub(super) problems: Vec<String>,
+    /// The other names that students had in earlier rosters, by row.
+    pub(super) former_names: BTreeMap<usize, BTreeSet<String>>,
 }
 
 fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
@@ -156,7 +160,7 @@ impl Table {
             }
         }
         let roles = header.iter().map(|heading| Role::of(heading)).collect();
-        let mut table = Self { roles, header, rows, delimiter, problems };
+        let mut table = Self { roles, header, rows, delimiter, problems, former_names: BTreeMap::new() };
         if !table.is_worksheet() {
             let of_moodle =
                 table.roles.iter_mut().filter(|role| matches!(role, Role::Status | Role::Modified));
@@ -221,6 +225,11 @@ impl Table {
     /// Returns the name in a row, or else an ID.
     pub(super) fn student(&self, row: usize) -> String {
         self.name(row).or_else(|| self.cells(row, Role::Id).next().map(str::to_owned)).unwrap_or_default()
+    }
+
+    /// Returns a student's current name, and then the former ones.
+    pub(super) fn names(&self, row: usize) -> impl Iterator<Item = String> {
+        self.name(row).into_iter().chain(self.former_names.get(&row).into_iter().flatten().cloned())
     }
 
     /// Returns whether it is an export of Canvas's gradebook.

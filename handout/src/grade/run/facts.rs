@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 use jiff::Zoned;
 
 use crate::console::listed;
+use crate::grade::intake::names::keep_names;
 use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::late;
 use crate::grade::marks::{self, Marks};
@@ -112,11 +113,9 @@ impl<'a> Facts<'a> {
         let mut intake = intake::find(&options.submissions, &own, options.platform, course)?;
         intake.downloads.retain(|_| !options.only_adds);
 
-        // The login in a clone's name shows only beside those of the class.
-        let logs = self.folders().into_iter().filter_map(|folder| log::read(&folder.join(log::FILE)).ok());
-        for old in logs.flat_map(|(_, class)| class.into_values()) {
-            intake.submissions.iter_mut().for_each(|new| new.keep_authors(&old.name, &old.origin));
-        }
+        let logs =
+            self.folders().into_iter().rev().filter_map(|folder| log::read(&folder.join(log::FILE)).ok());
+        keep_names(&mut intake.submissions, &logs.flat_map(|(_, class)| class).collect());
         Ok(intake)
     }
 

@@ -13,3 +13,4 @@ pub(super) mod slot;
 pub(super) mod sources;
 pub(super) mod time;
 pub(super) mod traces;
+pub(super) mod uploads;

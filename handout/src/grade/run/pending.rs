@@ -1,26 +1,28 @@
 //! Brings the log up to date with a download: decides which work is run on which tests, and records the results.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 
 use crate::console::{listed, note};
+use crate::grade::intake::origin::Origin;
 use crate::grade::intake::{Content, Course, Intake, Submission};
-use crate::grade::marks::versions;
 use crate::grade::report::publish;
 use crate::grade::review::questions;
 use crate::grade::review::reason::Stored;
 use crate::grade::review::students;
-use crate::grade::review::ties::Ties;
+use crate::grade::review::ties::{Ties, Times};
 use crate::grade::run::facts::Facts;
 use crate::grade::run::one::Task;
 use crate::grade::run::sources;
+use crate::grade::run::uploads::{Previous, Uploads};
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::earlier::Earlier;
-use crate::grade::store::grades::{Graded, Grading, earlier_folder, total};
+use crate::grade::store::grades::{Graded, Grading, Version, earlier_folder, total};
 use crate::grade::store::log::Log;
 use crate::grade::store::{shard, stored};
 use crate::grade::{marks, report};
@@ -36,7 +38,17 @@ pub(crate) struct Pending<'a> {
     available: Grading,
     /// The tests that count for the class.
     pub(crate) counted: Grading,
+    /// The times of the uploads before this run.
+    times: Times,
     log: Mutex<Log>,
+}
+
+/// Work that may have to be graded.
+enum Step<'a> {
+    Latest(&'a Submission),
+    /// The earlier work at this position among its versions.
+    Version(&'a Submission, usize),
+    Mailed(&'a Graded),
 }
 
 /// Compiles and runs some work.
@@ -68,7 +80,8 @@ impl<'a> Pending<'a> {
         publish::tie_before_grading(out, facts.earlier_folder())?;
         let log = Log::open(out, &selected, options.resume)?;
         Earlier::keep(facts.earlier.as_ref(), out)?;
-        Ok(Self { facts, course, selected, available, counted, log: Mutex::new(log) })
+        let times = Ties::read(out)?.times;
+        Ok(Self { facts, course, selected, available, counted, times, log: Mutex::new(log) })
     }
 
     /// Records a download, and settles the submissions that it lacks.
@@ -99,7 +112,7 @@ impl<'a> Pending<'a> {
     pub(crate) fn outdated(&self, submissions: &[Submission]) -> Option<String> {
         let names = listed(submissions.iter().filter(|one| self.is_outdated(one)).map(|one| &one.name));
         (!names.is_empty()).then(|| {
-            format!("this download has older uploads than the graded ones, which still count: {names}")
+            format!("this download has older uploads than the graded ones, so they count only as earlier work: {names}")
         })
     }
 
@@ -145,12 +158,12 @@ impl<'a> Pending<'a> {
 
         let mut versions = old.versions.clone();
         for version in &mut versions {
-            let folder =
-                self.facts.options.out.join("submissions").join(earlier_folder(&old.name, &version.id));
-            if let Ok(content) = &sources::read(&folder, self.course) {
-                ensure!(!sources::are_edited(content, &folder), "undo the edits in `{}`", folder.display());
+            let folder = self.folder_of(&old.name, &version.id);
+            if sources::exist(&folder) {
+                let content = &sources::of_version(&folder, self.course)?;
                 let result = run(Task { content, version: Some(&version.id), ..task })?;
                 version.suites = Some(self.counted_part(result).suites);
+                version.is_lost = false;
             }
         }
         self.add(Graded { versions, knows_versions: old.knows_versions, ..new }, started)
@@ -165,17 +178,19 @@ impl<'a> Pending<'a> {
         run: impl Fn(usize, Task<'_>) -> Result<Graded> + Sync,
     ) -> Result<BTreeMap<String, String>> {
         let failures = Mutex::new(BTreeMap::new());
-        let submissions = Vec::from_iter(submissions.iter().filter(|one| !self.is_outdated(one)));
-        let mut round = Vec::from_iter(submissions.iter().map(|one| (*one, None)));
+        let mut round = Vec::from_iter(submissions.iter().map(Step::Latest).chain(self.mailed_files()));
         while !round.is_empty() {
-            in_jobs(round, jobs, |job, (submission, version)| {
-                let result = match version {
-                    None => self.latest(submission, &|task| run(job, task)),
-                    Some(at) => self.version(submission, at, &|task| run(job, task)),
+            in_jobs(round, jobs, |job, step| {
+                let run = &|task: Task<'_>| run(job, task);
+                let (name, result) = match &step {
+                    Step::Latest(one) if self.is_outdated(one) => (&one.name, self.older(one)),
+                    Step::Latest(one) => (&one.name, self.latest(one, run)),
+                    Step::Version(one, at) => (&one.name, self.version(one, *at, run)),
+                    Step::Mailed(old) => (&old.name, self.mailed(old, run)),
                 };
                 if let Err(error) = result {
-                    note(format!("{}: not graded: {error:#}", submission.name));
-                    locked(&failures).insert(submission.name.clone(), format!("{error:#}"));
+                    note(format!("{name}: not graded: {error:#}"));
+                    locked(&failures).insert(name.clone(), format!("{error:#}"));
                 }
                 Ok(())
             })?;
@@ -184,16 +199,61 @@ impl<'a> Pending<'a> {
             let decided = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?;
             let wanted = decided.marks.wanted;
             let others = submissions.iter().filter(|one| !locked(&failures).contains_key(&one.name));
-            round = others.filter_map(|one| Some((*one, Some(*wanted.get(&one.name)?)))).collect();
+            round = others.filter_map(|one| Some(Step::Version(one, *wanted.get(&one.name)?))).collect();
         }
         Ok(locked(&failures).clone())
+    }
+
+    /// Returns the files that `regrade` has added to the earlier grading, if they have yet to run on these tests. No download has them.
+    fn mailed_files(&self) -> Vec<Step<'a>> {
+        let log = locked(&self.log);
+        let is_due = |old: &&Graded| {
+            let is_mailed =
+                old.origin.is_replacement || old.origin == Origin::default() && old.carried.is_none();
+            let tests = log.get(&old.name).and_then(|logged| logged.carried.as_ref());
+            is_mailed
+                && tests.is_some_and(|tests| *tests != self.counted.fingerprint())
+                && sources::unchanged(old, &self.facts.options.out, self.course).is_ok()
+        };
+        let earlier = self.facts.earlier.iter().flat_map(|earlier| earlier.graded.values());
+        earlier.filter(is_due).map(Step::Mailed).collect()
+    }
+
+    fn mailed(&self, old: &Graded, run: Runner<'_>) -> Result<()> {
+        let content = sources::unchanged(old, &self.facts.options.out, self.course)?;
+        self.again(old, &content.with_remarks_of(old), run)
+    }
+
+    /// Adds an upload that is older than the graded one to the versions of that.
+    fn older(&self, submission: &Submission) -> Result<()> {
+        let Ok(content) = submission.read(self.course) else { return Ok(()) };
+        let mut graded = locked(&self.log).get(&submission.name).cloned().context("the log lacks it")?;
+        let mut version = Version::of(content.tree.hash(), &content.origin);
+        if let Some(at) = graded.versions.iter().position(|other| other.is_same(&version)) {
+            if !graded.versions[at].is_lost {
+                return Ok(());
+            }
+            version.times = graded.versions.remove(at).times;
+        }
+
+        let folder = self.folder_of(&graded.name, &version.id);
+        if !sources::exist(&folder) {
+            sources::keep(&content.tree, &folder)?;
+        }
+        graded.versions.push(version);
+        graded.versions.sort_by_cached_key(Version::order);
+        locked(&self.log).add(graded).map(drop)
+    }
+
+    fn folder_of(&self, name: &str, version: &str) -> PathBuf {
+        self.facts.options.out.join("submissions").join(earlier_folder(name, version))
     }
 
     /// Grades a submission, unless the log has its grade, and appends the grade to the log.
     fn latest(&self, submission: &Submission, run: Runner<'_>) -> Result<()> {
         let (started, name) = (Instant::now(), &submission.name);
         let content = submission.read(self.course);
-        let new = match &content {
+        let mut new = match &content {
             Ok(content) => {
                 Graded { origin: content.origin.clone(), ..Graded::new(name, content.tree.hash()) }
             }
@@ -206,7 +266,17 @@ impl<'a> Pending<'a> {
         let earlier = self.facts.earlier.as_ref().and_then(|earlier| earlier.of(&new));
         let is_known =
             earlier.is_some_and(|old| old.hash == new.hash && old.carried.is_none() && self.covers(old));
-        let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
+
+        let out = &self.facts.options.out;
+        let in_log = logged.as_ref().map(|graded| Previous { graded, out, is_current: true });
+        let in_earlier = earlier.zip(self.facts.earlier_folder());
+        let in_earlier = in_earlier.map(|(graded, out)| Previous { graded, out, is_current: false });
+        new.versions = submission.versions(self.course);
+        if let Some(previous) = in_log.or(in_earlier) {
+            Uploads { out, grading: &self.counted, times: &self.times }.keep(&mut new, previous)?;
+        }
+
+        let versions = std::mem::take(&mut new.versions);
         let knows_versions = new.origin.has_history();
         let Ok(content) = content else {
             return self.add(Graded { versions, knows_versions, ..new }, started);
@@ -258,7 +328,12 @@ impl<'a> Pending<'a> {
         let name = &submission.name;
         let mut graded = locked(&self.log).get(name).cloned().context("the log lacks it")?;
         let version = &mut graded.versions[at];
-        let result = match submission.read_version(&version.id, self.course) {
+        let folder = self.folder_of(name, &version.id);
+        let content = match submission.read_version(&version.id, self.course) {
+            Err(_) if sources::exist(&folder) => Ok(sources::of_version(&folder, self.course)?),
+            in_download => in_download,
+        };
+        let result = match content {
             Ok(content) => {
                 let task =
                     Task { name, content: &content, grading: &self.available, version: Some(&version.id) };

@@ -7,6 +7,7 @@ use format::Judgement;
 use serde::{Deserialize, Serialize};
 
 use crate::grade::intake::origin::{Origin, is_default};
+use crate::grade::marks::late::Time;
 use crate::grade::review::machine;
 use crate::grade::review::reason::Reason;
 use crate::grade::store::shard::Shard;
@@ -166,7 +167,7 @@ pub(crate) fn earlier_folder(name: &str, version: &str) -> String {
     format!("{name}/{EARLIER}{version:.12}")
 }
 
-/// The work of a submission at an earlier time: a commit or an attempt.
+/// The work of a submission at an earlier time: a commit or an upload.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Version {
@@ -177,26 +178,62 @@ pub(crate) struct Version {
     /// Whether the platform calls it late.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) late: bool,
+    /// Canvas's number of the file.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) attachment: Option<u64>,
+    /// The times that the download, the roster and the marks gave it while it was the latest.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) times: Vec<Time>,
     /// The time of the latest commit that builds directly on it, on any branch, or that at which it was rewritten.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) until: Option<String>,
     /// Whether its time is that at which it was authored, before it was amended or rebased, or it is on another branch.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) is_rewritten: bool,
-    /// Whether only an older download had it.
-    #[serde(skip_serializing_if = "is_default")]
-    pub(crate) is_replaced: bool,
+    /// Whether its files are gone. Releases before 2026.8 kept those of no replaced upload, hence the stored name.
+    #[serde(rename = "is_replaced", skip_serializing_if = "is_default")]
+    pub(crate) is_lost: bool,
     /// Whether the submission has the points of this version.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) counts: bool,
     /// Its results, once it is graded.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) suites: Option<Vec<SuiteGrade>>,
+    /// Its folder within `submissions/`, if `[[replace]]` has made it a version.
+    #[serde(skip)]
+    pub(crate) folder: Option<String>,
 }
 
 impl Version {
     pub(crate) fn of(id: String, origin: &Origin) -> Self {
-        Self { id, at: origin.at.clone(), late: origin.late, ..Self::default() }
+        Self {
+            id,
+            at: origin.at.clone(),
+            late: origin.late,
+            attachment: origin.attachment,
+            ..Self::default()
+        }
+    }
+
+    /// Returns a key that is larger for a later upload, if the platform tells.
+    pub(crate) fn order(&self) -> (Option<i64>, Option<u64>) {
+        Origin { at: self.at.clone(), attachment: self.attachment, ..Origin::default() }.order()
+    }
+
+    /// Returns whether both have the same files and the same time in their downloads.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.id == other.id && self.at == other.at && self.late == other.late
+    }
+
+    /// Takes the results and the times that it lacks from another record of the same work.
+    pub(crate) fn complete_from(&mut self, other: Self) {
+        if self.suites.is_none() || self.is_lost {
+            self.suites = other.suites;
+        }
+        if self.times.is_empty() {
+            self.times = other.times;
+        }
+        self.is_lost &= other.is_lost;
     }
 
     pub(crate) fn earned(&self) -> f64 {
@@ -232,7 +269,7 @@ pub(crate) struct Graded {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) comments: Vec<String>,
     pub(crate) suites: Vec<SuiteGrade>,
-    /// Its earlier work, the oldest first, and then that of older downloads.
+    /// Its earlier work, the oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) versions: Vec<Version>,
     /// Whether its commits or attempts were searched for these. Older logs have no versions.
@@ -247,6 +284,9 @@ pub(crate) struct Graded {
     /// The hash of the upload that `[[replace]]` has set aside.
     #[serde(skip)]
     pub(crate) replaced_hash: Option<String>,
+    /// That upload, and all replacements but the last.
+    #[serde(skip)]
+    pub(crate) set_aside: Vec<Version>,
 }
 
 /// Points besides those of the tests, such as a late penalty or a bonus.
@@ -412,8 +452,8 @@ impl Graded {
 
     /// Returns the results of its latest work, and then those of its earlier work.
     pub(crate) fn all_suites(&mut self) -> impl Iterator<Item = &mut SuiteGrade> {
-        let earlier = self.versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
-        self.suites.iter_mut().chain(earlier)
+        let versions = self.versions.iter_mut().chain(&mut self.set_aside);
+        self.suites.iter_mut().chain(versions.flat_map(|version| version.suites.iter_mut().flatten()))
     }
 
     /// Adds a note that needs a review.

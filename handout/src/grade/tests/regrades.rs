@@ -41,7 +41,7 @@ fn a_replacement_keeps_the_time_and_the_marks_and_can_be_undone() {
     out.grade(&UPLOADS).gives("40 34 0", "");
 
     let mut fixed = out.regrade().with("--tests=t02");
-    fixed.grade(&UPLOADS).gives("40 34 0", "still graded on the earlier tests: b_2;");
+    fixed.grade(&UPLOADS).gives("40 35 0", "");
     fixed.again("bob", None).unwrap().gives("40 35 0", "");
 
     assert!(out.again("bob", Some(20)).is_err_and(|error| error.to_string().contains("the original")));

@@ -38,17 +38,6 @@ fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
 }
 
 #[test]
-fn punctual_work_that_only_an_older_download_had_is_remembered() {
-    for (late, points, reason) in [(40, "36", ""), (30, "27?", "an earlier one earned more: 30 against 27")] {
-        let mut out = Folder::new(format!("{CANVAS}\nA,1,a,X"), "[late]\npercent = 10\n");
-        out.grade(&[("a_1_5_a.zip", 30)]).gives("30", "");
-        for _ in 0..2 {
-            out.grade(&[("a_LATE_1_6_a.zip", late)]).gives(points, reason);
-        }
-    }
-}
-
-#[test]
 fn a_review_answers_only_the_questions_that_were_asked() {
     let clones = clones("git switch -c side; work 05 20; git switch main; work 11 40");
     for is_marked_between in [true, false] {
@@ -211,7 +200,7 @@ fn a_damaged_upload_does_not_erase_punctual_work() {
     let mut out = Folder::new("login\na", LATE);
     out.grade(&[(PUNCTUAL, 40)]);
     out.grade(&[(TWO_DAYS_LATE, 0)]);
-    out.grade(&[(TWO_DAYS_LATE, 35)]).gives("28?", "an earlier one earned more");
+    out.grade(&[(TWO_DAYS_LATE, 35)]).gives("40", "");
 }
 
 #[test]
@@ -242,13 +231,13 @@ fn an_extension_that_costs_points_is_listed() {
 }
 
 #[test]
-fn every_replaced_upload_without_a_time_is_compared() {
+fn every_replaced_upload_keeps_its_time_in_the_roster() {
     let mut out = Folder::new("", LATE);
     for (days, points) in [(0, 40), (1, 20), (3, 30)] {
         out.roster = format!("id,days late\na,{days}");
         out.grade(&[("a.zip", points)]);
     }
-    out.gives("21?", "40 against 21, if that was punctual");
+    out.gives("40", "");
 }
 
 #[test]
@@ -305,17 +294,6 @@ fn the_best_version_is_the_one_that_earns_most_after_deductions() {
 }
 
 #[test]
-fn the_offered_total_makes_up_for_earlier_work_only_once() {
-    let mut out = Folder::new("login\na", LATE);
-    out.grade(&[(PUNCTUAL, 30)]);
-    out.grade(&[(TWO_DAYS_LATE, 30)]).gives("24?", "30 against 24");
-    out.uncomment().changes(&["a: 24 → 30"]);
-    out.paste().gives("30", "");
-    out.marks += "[[extension]]\nsubmissions = ['a']\n";
-    out.mark().gives("30", "");
-}
-
-#[test]
 fn a_new_student_may_be_the_author_of_a_file_without_members() {
     for file in ["lab-bo-final.zip", "solution.zip"] {
         let mut out = Folder::new("id\nada", "");
@@ -368,7 +346,7 @@ fn the_points_that_a_change_of_submitters_costs_are_printed() {
         fs::write(&metadata, fs::read_to_string(&metadata).unwrap().replace("-11 ", day)).unwrap();
         out.grade_path(path);
     }
-    out.gives("18 0?", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
+    out.gives("18? 0?", "its 40 points do not count").changes(&["1: 40 → 18", "2: 40 → 0"]);
 }
 
 #[test]
@@ -384,8 +362,8 @@ fn a_merge_keeps_what_the_class_and_the_shards_knew() {
     grade();
     fs::remove_file(second.path().join(other)).unwrap();
     merge(&grade(), class.path(), true, &Default::default()).unwrap();
-    for reason in ["40 against 24", "c.txt: not graded", "b is no longer among"] {
-        class.mark().gives("24? 0", reason);
+    for reason in ["c.txt: not graded", "b is no longer among"] {
+        class.mark().gives("40 0", reason);
     }
 
     let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
@@ -399,7 +377,7 @@ fn an_upload_that_is_replaced_after_a_regrade_keeps_its_new_points() {
     let mut old = Folder::new("login\na", LATE);
     let mut new = old.grade(&[(PUNCTUAL, 32)]).regrade().with("--tests=t02");
     new.grade(&[(PUNCTUAL, 32)]).gives("33", "");
-    new.grade(&[(TWO_DAYS_LATE, 40)]).gives("32?", "33 against 32");
+    new.grade(&[(TWO_DAYS_LATE, 40)]).gives("33", "");
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::grade::intake::tests::zip;
 const STEPS: usize = 10;
 
 /// Three teams and seven single students.
-const TEAMS: [&str; 10] = ["1-11", "team_1", "Équipe 7", "", "", "", "", "", "", ""];
+pub(super) const TEAMS: [&str; 10] = ["1-11", "team_1", "Équipe 7", "", "", "", "", "", "", ""];
 
 /// An instructor with a course platform, and the folders of results so far.
 struct Instructor {
@@ -164,9 +164,18 @@ impl Instructor {
         assert_eq!(has_stray, needs_stray, "{context}");
         let [grades, true_grades] = both.map(|out| out.last_column("gradebook.csv"));
         let [doubts, true_doubts] = both.map(|out| out.last_column("students.csv"));
+        let students = self.out.read("students.csv");
+        let has_earlier =
+            Vec::from_iter(students.lines().skip(1).map(|row| row.contains("earlier work that counts")));
         for (row, grade) in grades.iter().enumerate() {
             if let Some(typed) = self.typed.get(&row) {
                 assert_eq!(grade, typed, "row {row} of {context}");
+            } else if has_earlier[row] && *grade != true_grades[row] {
+                // The single grading has never seen that upload.
+                assert!(
+                    grade.parse::<f64>().ok() > true_grades[row].parse().ok() || !doubts[row].is_empty(),
+                    "row {row} of {context}"
+                );
             } else if doubts[row].is_empty() && !self.withdrawn.contains(&row) {
                 let reviewed = self.reviewed.get(&row).map_or("", String::as_str);
                 assert!(
@@ -186,7 +195,7 @@ fn has_upload(term: &Term) -> Vec<bool> {
     term.parties.iter().flat_map(|party| party.members.iter().map(|_| party.upload.is_some())).collect()
 }
 
-fn seeds() -> std::ops::Range<usize> {
+pub(super) fn seeds() -> std::ops::Range<usize> {
     0..std::env::var("TERMS").map_or(2, |seeds| seeds.parse().unwrap())
 }
 

@@ -1,4 +1,4 @@
-//! Compiles in a slot, and removes what others have compiled there.
+//! Compiles in a slot.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -134,33 +134,15 @@ impl Slot {
 
     /// Puts back the program that was saved in a folder, if there is one. Returns its path in the sandbox.
     pub(crate) fn restore_program(&self, folder: &Path) -> Result<Option<PathBuf>> {
-        let Some(saved) = children(folder)?.pop() else { return Ok(None) };
-        let program = self.seen("target").join("debug/deps").join(saved.file_name().unwrap_or_default());
-        Ok(fs::copy(&saved, self.on_host(&program)).is_ok().then_some(program))
-    }
+        let Some(saved) = fs::read_dir(folder).into_iter().flatten().flatten().next() else {
+            return Ok(None);
+        };
+        let program = self.seen("target").join("debug/replayed").join(saved.file_name());
+        self.remember([program.clone()])?;
 
-    /// Removes the test programs of earlier compilations, with the compiler's messages about them: sources could include them,
-    /// and hidden tests are in them.
-    pub(crate) fn forget_programs(&self) -> Result<()> {
-        let debug = self.folder.join("target/debug");
-        // Of all files there, only programs have no ending.
-        remove_files(&debug.join("deps"), &|name| !name.contains('.'))?;
-        for folder in children(&debug.join(".fingerprint"))? {
-            remove_files(&folder, &|name| name.starts_with("output-test-"))?;
-        }
-        Ok(())
-    }
-
-    /// Removes also the libraries of these packages, which are those of the submission before.
-    pub(crate) fn forget_submission(&self, packages: &[String]) -> Result<()> {
-        self.forget_programs()?;
-        let starts: Vec<String> =
-            packages.iter().map(|package| format!("lib{}-", package.replace('-', "_"))).collect();
-        let debug = self.folder.join("target/debug");
-        remove_files(&debug.join("deps"), &|name| starts.iter().any(|start| name.starts_with(start)))?;
-        let uplifted =
-            |name: &str| starts.iter().any(|start| name.strip_suffix(".rlib") == start.strip_suffix('-'));
-        remove_files(&debug, &uplifted)
+        let host = self.on_host(&program);
+        fs::create_dir_all(host.parent().unwrap_or(&host))?;
+        Ok(fs::copy(saved.path(), host).is_ok().then_some(program))
     }
 
     /// Runs cargo in the sandbox, on the selected packages.
@@ -210,6 +192,9 @@ impl Slot {
             ended = self.sandbox.run(&job, &mut || true)?;
             budget.spend(ended.spent);
         }
+
+        let artifacts = cargo::artifacts(ended.stdout.as_bytes()).into_iter();
+        self.remember(artifacts.filter_map(|artifact| artifact.executable).map(PathBuf::from))?;
         Ok(ended)
     }
 
@@ -249,26 +234,6 @@ impl Slot {
         variables.extend(jobs.ok().map(|jobs| ("CARGO_BUILD_JOBS", jobs)));
         variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
     }
-}
-
-/// Returns the paths in a folder; none if it is missing.
-fn children(folder: &Path) -> Result<Vec<PathBuf>> {
-    if !folder.is_dir() {
-        return Ok(Vec::new());
-    }
-    let entries = fs::read_dir(folder).with_context(|| format!("cannot read `{}`", folder.display()))?;
-    entries.map(|entry| Ok(entry?.path())).collect()
-}
-
-/// Removes the files in a folder whose names `remove` accepts.
-fn remove_files(folder: &Path, remove: &dyn Fn(&str) -> bool) -> Result<()> {
-    for path in children(folder)? {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if remove(&name) && !path.is_dir() {
-            fs::remove_file(&path).with_context(|| format!("cannot remove `{}`", path.display()))?;
-        }
-    }
-    Ok(())
 }
 
 /// Returns the compiler's first error.

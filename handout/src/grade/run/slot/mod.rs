@@ -3,6 +3,7 @@
 
 mod compile;
 mod folder_limit;
+mod leftovers;
 mod lines;
 mod run;
 
@@ -107,8 +108,11 @@ impl Slot {
 
     /// Copies what was built in another slot. Isolating sandboxes see the same paths; in others, cargo compiles the labs again.
     pub(crate) fn copy_from(&self, other: &Self) -> Result<()> {
-        stored::copy(&other.folder.join("work"), &self.folder.join("work"))?;
-        stored::copy(&other.folder.join("target"), &self.folder.join("target"))
+        other.remember([])?;
+        for name in [leftovers::PROGRAMS, "work", "target"] {
+            stored::copy(&other.folder.join(name), &self.folder.join(name))?;
+        }
+        Ok(())
     }
 
     pub(crate) fn has_build(&self) -> bool {

@@ -1,0 +1,122 @@
+//! Removes what a compilation has left in a slot. The next submission could include it, and read hidden tests or another student's code.
+//!
+//! The layout of the target folder is cargo's own business. So the slot records the programs that cargo reports, and finds all else by name.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+
+use super::Slot;
+use crate::grade::store::stored;
+
+/// The file that lists all programs that were ever built in a slot, by their paths in it. No sandbox sees it.
+pub(super) const PROGRAMS: &str = "programs.json";
+
+impl Slot {
+    /// Records some programs, under their paths in the sandbox.
+    pub(super) fn remember(&self, programs: impl IntoIterator<Item = PathBuf>) -> Result<()> {
+        let mut all = programs_in(&self.folder)?;
+        for program in programs {
+            all.extend(self.on_host(&program).strip_prefix(&self.folder).map(Path::to_owned));
+        }
+        stored::write(&self.folder.join(PROGRAMS), &all)
+    }
+
+    /// Removes the programs of earlier compilations, with the compiler's messages about tests.
+    pub(crate) fn forget_programs(&self) -> Result<()> {
+        forget(&self.folder, &[])
+    }
+
+    /// Removes also the libraries of these packages, which are those of the submission before.
+    pub(crate) fn forget_submission(&self, packages: &[String]) -> Result<()> {
+        forget(&self.folder, packages)
+    }
+}
+
+fn programs_in(slot: &Path) -> Result<BTreeSet<PathBuf>> {
+    if slot.join(PROGRAMS).exists() {
+        return stored::read(&slot.join(PROGRAMS), 1);
+    }
+
+    // Earlier releases recorded nothing. Their cargo put the programs here, as the only files without an ending.
+    let folder = Path::new("target/debug/deps");
+    let entries = fs::read_dir(slot.join(folder)).into_iter().flatten().flatten();
+    Ok(entries
+        .map(|entry| folder.join(entry.file_name()))
+        .filter(|path| path.extension().is_none())
+        .collect())
+}
+
+fn forget(slot: &Path, packages: &[String]) -> Result<()> {
+    // Cargo reports one of several hard links to a program.
+    let programs = programs_in(slot)?.into_iter().filter_map(|path| slot.join(path).symlink_metadata().ok());
+    let programs = BTreeSet::from_iter(programs.map(|data| data.ino()));
+    let libraries =
+        Vec::from_iter(packages.iter().map(|package| format!("lib{}", package.replace('-', "_"))));
+    let is_library =
+        |name: &str| libraries.iter().any(|library| name.split(['-', '.']).next() == Some(library));
+
+    let mut folders = vec![slot.join("target")];
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(&folder).with_context(|| format!("cannot read `{}`", folder.display()))? {
+            let entry = entry?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let data = entry.metadata()?;
+            if data.is_dir() {
+                folders.push(entry.path());
+            } else if programs.contains(&data.ino()) || is_library(&name) || name.starts_with("output-test-")
+            {
+                fs::remove_file(entry.path())
+                    .with_context(|| format!("cannot remove `{}`", entry.path().display()))?;
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tree::Tree;
+
+    fn slot(files: &[&str]) -> tempfile::TempDir {
+        let dir = tempfile::tempdir().unwrap();
+        let mut tree = Tree::default();
+        files.iter().for_each(|path| tree.add_text(&format!("target/debug/{path}"), ""));
+        tree.write(dir.path()).unwrap();
+        dir
+    }
+
+    fn left(slot: &Path) -> Vec<String> {
+        Tree::read(&slot.join("target/debug"), &|_| false).unwrap().0.into_keys().collect()
+    }
+
+    #[test]
+    fn programs_are_removed_in_any_layout() {
+        let kept = ["build/echo-kit/1/out/libecho_kit-1.rlib", "build/echo/2/out/build-script-build"];
+        let removed = [
+            "build/echo/3/out/part1-3",
+            "build/echo/3/fingerprint/output-test-integration-test-part1",
+            "build/echo/4/out/libecho-4.rmeta",
+            "build/echo/5/out/driver-5",
+        ];
+        let slot = slot(&[&kept[..], &removed].concat());
+        let debug = slot.path().join("target/debug");
+        fs::hard_link(debug.join(removed[3]), debug.join("driver")).unwrap();
+        let reported = ["target/debug/build/echo/3/out/part1-3", "target/debug/driver", "target/gone"];
+        stored::write(&slot.path().join(PROGRAMS), &reported).unwrap();
+
+        forget(slot.path(), &["echo".to_owned()]).unwrap();
+        assert_eq!(left(slot.path()), kept);
+    }
+
+    #[test]
+    fn so_are_those_of_an_earlier_release() {
+        let slot = slot(&["deps/part1-3", "deps/libecho-4.rlib"]);
+        forget(slot.path(), &[]).unwrap();
+        assert_eq!(left(slot.path()), ["deps/libecho-4.rlib"]);
+    }
+}

@@ -1,0 +1,269 @@
+//! A late upload costs no points that an earlier one has earned.
+
+use std::fs;
+
+use super::folder::{CANVAS, Folder, LATE, WORKSHEET, download};
+use super::sources::award;
+
+const FLAT: &str = "[late]\npercent = 10\n";
+const BY_PLATFORM: &str = "[late]\nby_platform = true\n";
+const PUNCTUAL: &str = "a_1_5_a.zip";
+const LATE_UPLOAD: &str = "a_LATE_1_6_a.zip";
+
+fn export(grade: &str) -> String {
+    format!("{CANVAS},Lab (7)\nA,1,a,X,{grade}")
+}
+
+/// Grades an upload at the deadline, and then a late one.
+fn twice(marks: &str, punctual: u8, late: u8) -> Folder {
+    let mut out = Folder::new(export(""), marks);
+    out.grade(&[(PUNCTUAL, punctual)]);
+    out.grade(&[(LATE_UPLOAD, late)]);
+    out
+}
+
+/// Makes a folder look like one of a release that kept no replaced upload.
+fn forget_files(out: &Folder) {
+    let log = out.read("log.jsonl").replace(r#""versions":[{"#, r#""versions":[{"is_replaced":true,"#);
+    fs::write(out.path().join("log.jsonl"), log).unwrap();
+    for entry in fs::read_dir(out.path().join("submissions/a_1")).unwrap().flatten() {
+        if entry.file_name().to_string_lossy().starts_with("earlier-") {
+            fs::remove_dir_all(entry.path()).unwrap();
+        }
+    }
+}
+
+#[test]
+fn the_better_upload_counts() {
+    for (marks, late, points) in [(FLAT, 40, "36"), (FLAT, 30, "30"), (FLAT, 20, "30"), (LATE, 20, "30")] {
+        let mut out = twice(marks, 30, late);
+        out.gives(points, "");
+        out.grade(&[(LATE_UPLOAD, late)]).gives(points, "").changes(&[]);
+        out.again("a", None).unwrap().gives(points, "");
+        assert_eq!(out.read("submissions/a_1/feedback.txt").contains("earlier work earns more"), late < 40);
+    }
+}
+
+#[test]
+fn so_it_does_if_the_deadlines_download_is_graded_last() {
+    let mut out = Folder::new(export(""), FLAT);
+    out.grade(&[(LATE_UPLOAD, 20)]).gives("18", "");
+    out.grade(&[(PUNCTUAL, 30)]).gives("30", "");
+    out.grade(&[(LATE_UPLOAD, 20)]).gives("30", "");
+}
+
+#[test]
+fn an_earlier_upload_is_tested_again_after_each_fix() {
+    let old = twice(FLAT, 36, 40);
+    let mut fixed = old.regrade().with("--tests=t02");
+    fixed.grade(&[(LATE_UPLOAD, 40)]).gives("37", "");
+
+    drop(old);
+    fixed.regrade().grade(&[(LATE_UPLOAD, 40)]).gives("38", "");
+}
+
+#[test]
+fn so_is_one_that_the_download_of_the_fix_replaces() {
+    let mut old = Folder::new(export(""), FLAT);
+    old.grade(&[(PUNCTUAL, 36)]);
+    old.regrade().with("--tests=t02").grade(&[(LATE_UPLOAD, 40)]).gives("37", "");
+}
+
+#[test]
+fn an_upload_keeps_its_time_in_moodle() {
+    let sheet = |status: &str, day: u8| {
+        let row = format!("Participant 1,A,,40,Submitted for grading{status},2026-02-{day} 12:00");
+        format!("{WORKSHEET},Status,Last modified (submission)\n{row}")
+    };
+    let upload = "A_1_assignsubmission_file/a.zip";
+
+    for is_marked_first in [false, true] {
+        let mut out = Folder::new(sheet(" - 18 hours late", 11), LATE);
+        out.grade(&[(upload, 30)]).gives("27", "");
+
+        out.roster = sheet(" - 2 days 18 hours late", 13);
+        if is_marked_first {
+            out.mark().gives("21?", "the roster shows a new upload");
+        }
+        out.grade(&[(upload, 35)]).gives("27", "");
+    }
+}
+
+#[test]
+fn an_upload_keeps_the_time_that_staff_gave_it() {
+    let submitted = |day| format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-{day}T12:00:00\n");
+    let mut out = Folder::new(export(""), submitted(12));
+    out.grade(&[(LATE_UPLOAD, 30)]).gives("24", "");
+
+    out.marks = submitted(15);
+    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
+    out.paste().gives("24", "");
+}
+
+#[test]
+fn an_upload_whose_time_was_never_known_is_flagged() {
+    let mut out = Folder::new("id,submitted\na,2026-02-10 12:00", LATE);
+    out.grade(&[("a.zip", 10)]);
+    out.grade(&[("a.zip", 40)]).gives("40?", "its time in the roster has not");
+
+    out.roster = out.roster.replace("-10", "-13");
+    out.grade(&[("a.zip", 20)]);
+    out.paste().gives("14?", "40 against 14, if that was punctual");
+}
+
+#[test]
+fn a_mailed_file_is_a_version_too() {
+    let mut out = Folder::new(export(""), LATE);
+    out.grade(&[(PUNCTUAL, 30)]);
+    out.again("a", Some(35)).unwrap().gives("35", "");
+
+    let punctual = out.marks.clone();
+    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00\n";
+    out.mark().gives("30?", "earlier work earns more and counts");
+    out.regrade().grade(&[(PUNCTUAL, 30)]).gives("31?", "earlier work earns more and counts");
+
+    out.marks = punctual;
+    out.mark();
+    out.grade(&[(LATE_UPLOAD, 20)]).gives("35", "");
+}
+
+#[test]
+fn an_older_folder_is_flagged_where_the_lost_files_could_matter() {
+    let mut out = twice(FLAT, 40, 30);
+    forget_files(&out);
+    out.mark();
+    out.paste().gives("27?", "an earlier one earned more: 40 against 27");
+    out.uncomment().gives("40", "");
+
+    let mut out = twice(FLAT, 30, 40);
+    forget_files(&out);
+    out.mark().gives("36", "");
+    let mut fixed = out.regrade();
+    fixed.grade(&[(LATE_UPLOAD, 40)]);
+    fixed.paste().gives("36?", "its files were not kept");
+    fixed.grade(&[(PUNCTUAL, 30)]).gives("36", "");
+}
+
+#[test]
+fn edited_files_do_not_count_as_the_students() {
+    let mut out = Folder::new(export(""), FLAT);
+    out.grade(&[(PUNCTUAL, 30)]);
+    fs::write(out.path().join("submissions/a_1/sources/labs/echo/src/tally.rs"), "// 40").unwrap();
+    out.grade(&[(LATE_UPLOAD, 20)]).gives("18?", "30 against 18");
+}
+
+#[test]
+fn without_a_policy_a_worse_late_upload_is_flagged() {
+    let mut out = twice("", 40, 30);
+    out.paste().gives("30?", "fell from 40 to 30: another upload counts now, which may be late");
+}
+
+#[test]
+fn where_the_platform_deducts_a_better_earlier_upload_is_flagged() {
+    let reason = "an earlier one earned 30 and may be worth more";
+    for (late, exported, flag) in [(20, "16", "?"), (30, "30", "?"), (32, "28", "?"), (40, "36", "")] {
+        let mut out = twice(BY_PLATFORM, 30, late);
+        out.paste().gives(&format!("{late}?"), reason);
+        assert_eq!(out.attention.len(), 1);
+
+        out.roster = export(exported);
+        out.mark();
+        out.paste().gives(&format!("{late}{flag}"), if flag.is_empty() { "" } else { reason });
+    }
+}
+
+#[test]
+fn so_is_one_that_a_fix_makes_better() {
+    let mut old = twice(BY_PLATFORM, 36, 40);
+    old.roster = export("36");
+    old.mark().gives("40", "");
+    old.regrade().grade(&[(LATE_UPLOAD, 40)]).gives("40?", "an earlier one earned 37");
+}
+
+#[test]
+fn a_total_that_the_platform_lowers_is_flagged() {
+    let mut out = twice(BY_PLATFORM, 30, 20);
+    out.uncomment().gives("30", "");
+
+    out.roster = export("26");
+    out.mark();
+    out.paste().gives("30?", "has lowered its `[[total]]` from 30 to 26");
+
+    out.roster = export("30");
+    out.mark().gives("30", "");
+}
+
+#[test]
+fn teammates_whom_the_platform_treats_differently_are_flagged() {
+    let export =
+        |own: &str, other: &str| format!("{CANVAS},team,Lab (7)\nA,1,a,X,t,{own}\nB,2,b,X,t,{other}");
+    for (other, points, reason) in [("40", "40? 40?", "different grades: 32, 40"), ("32", "40 40", "")] {
+        let mut out = Folder::new(export("", ""), BY_PLATFORM);
+        out.grade(&[(LATE_UPLOAD, 40)]).gives("40 40", "");
+
+        out.roster = export("32", other);
+        out.mark();
+        out.paste().gives(points, reason);
+    }
+}
+
+#[test]
+fn no_offered_line_accepts_a_teammates_worse_upload() {
+    let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,t\nB,2,b,X,t"), FLAT);
+    out.grade(&[(PUNCTUAL, 40), ("b_LATE_2_6_a.zip", 30)]);
+    out.paste().gives("27? 27?", "earns less");
+    out.accept().gives("27 27", "");
+}
+
+#[test]
+fn a_new_name_changes_nothing() {
+    let platforms: [[fn(&str) -> String; 2]; 3] = [
+        [|name| format!("{name}_1_5_a.zip"), |name| format!("{CANVAS}\n{name},1,a,X\nBo,2,b,X")],
+        [
+            |name| format!("{name}_1_assignsubmission_file/a.zip"),
+            |name| format!("{WORKSHEET}\nParticipant 1,{name},,40\nParticipant 2,Bo,,40"),
+        ],
+        [
+            |name| format!("1-7 - {name} - Feb 10, 2026 100 PM - a.zip"),
+            |name| format!("Name,Username\n{name},a\nBo,b"),
+        ],
+    ];
+    for [upload, roster] in platforms {
+        for order in [["roster", "download"], ["download", "roster"]] {
+            let mut out = Folder::new(roster("Ada"), "");
+            out.grade(&[(&upload("Ada"), 20)]);
+            out.again("Ada", Some(30)).unwrap();
+            out.marks += &award("Ada", "talk");
+            out.mark().gives("33 0", "");
+
+            let renamed = download(&[(&upload("Adele"), 20)]);
+            for change in order {
+                if change == "roster" {
+                    out.roster = roster("Adele");
+                    out.mark().gives("33 0", "").changes(&[]);
+                } else {
+                    out.grade_path(renamed.path()).gives("33 0", "").changes(&[]);
+                }
+            }
+            out.regrade().grade_path(renamed.path()).gives("34 0", "");
+        }
+    }
+}
+
+#[test]
+fn nor_does_it_hide_the_earlier_upload() {
+    let mut out = Folder::new(export(""), FLAT);
+    out.grade(&[(PUNCTUAL, 40)]);
+    out.grade(&[("new_LATE_1_6_a.zip", 20)]).gives("40", "");
+}
+
+#[test]
+fn a_student_takes_no_work_to_another_group() {
+    let roster = |team: &str| format!("{CANVAS},team\nA,1,a,X,{team}\nB,2,b,X,red");
+    let mut out = Folder::new(roster("red"), FLAT);
+    out.grade(&[("red_1_5_a.zip", 40)]);
+
+    out.roster = roster("blue");
+    out.grade(&[("red_2_5_a.zip", 40), ("blue_LATE_1_6_a.zip", 20)]);
+    assert_eq!(out.last_column("gradebook.csv"), ["18", "40"]);
+}
