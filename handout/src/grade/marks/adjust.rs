@@ -295,7 +295,7 @@ impl Marks {
             if self.platform_deducts() && graded.origin.late {
                 graded.notes.push("these points are before the platform's late penalty".to_owned());
             }
-            if self.platform_deducts() && is_late == Some(true) && graded.origin.commit.is_none() {
+            if self.platform_deducts() && is_late != Some(false) && graded.origin.commit.is_none() {
                 wanted = tests.compare_for_platform(graded, &mut ruling);
             }
             ruling.doubts.extend(doubts_without_commit(graded, &clues.extensions));
@@ -313,7 +313,7 @@ impl Marks {
             }
             applied.wanted.extend(wanted.map(|version| (graded.name.clone(), version)));
             ruling.may_be_late = match valid {
-                Some(_) => graded.origin.late,
+                Some(_) => ruling.percent > 0.0 || graded.origin.late,
                 None => is_late.unwrap_or(self.platform_deducts()),
             };
             if let Some(due) = due.or(cut_off.as_ref()) {

@@ -1,6 +1,7 @@
 //! Compares a late submission with its earlier work, so that working on after the deadline never costs points.
 //!
-//! For each smaller penalty, the last version with that penalty on each branch is compared. It is graded only if it could earn more.
+//! The last upload that was on time is compared, and every late one. A repository has too many commits for that, so there it is the last
+//! commit with each smaller penalty on each branch. A version is graded only if it could earn more.
 
 use crate::grade::marks::late::{self, Clue, Extension, Penalty, Rules, Ruling, Time};
 use crate::grade::review::reason::{Reason, Stored};
@@ -196,7 +197,7 @@ impl Comparison<'_> {
         self.penalty(Time::At(ends.max()?))
     }
 
-    /// Returns the versions with a smaller penalty than the `latest` work has, the oldest first.
+    /// Returns the versions to compare with work that has the `latest` penalty, the oldest first.
     fn candidates(&self, graded: &Graded, latest: f64) -> Vec<Candidate> {
         if latest == 0.0 {
             return Vec::new();
@@ -210,16 +211,15 @@ impl Comparison<'_> {
         let goes_on_later = |one: &Candidate| {
             versions[one.at].until.clone().is_some_and(|until| self.penalty(Time::At(until)) > one.percent())
         };
+        let are_commits = graded.origin.commit.is_some();
         let mut all = Vec::from_iter((0..versions.len()).rev().map(candidate));
-        all.retain(|one| {
-            one.percent() < Some(latest) && (!versions[one.at].is_rewritten || goes_on_later(one))
-        });
+        all.retain(|one| one.percent() < Some(latest) || !are_commits && one.percent() == Some(latest));
+        all.retain(|one| !versions[one.at].is_rewritten || goes_on_later(one));
 
-        // An upload with an uncertain penalty may be the last one with any penalty.
         let kind = |one: &Candidate| (one.penalty, versions[one.at].is_rewritten);
         all.dedup_by(|older, newer| {
             kind(older) == kind(newer)
-                && (older.is_certain() || graded.origin.commit.is_some())
+                && (are_commits || older.is_certain() && older.percent() == Some(0.0))
                 && (versions[older.at].is_rewritten || !goes_on_later(older))
         });
         all.reverse();

@@ -48,10 +48,10 @@ impl Deducted<'_> {
         let set_total = paste::alternative(&paste::total(&graded.name, &points.to_string()));
         Some(Reason::MayBeTooLow {
             text: format!(
-                "the late upload counts, but an earlier one earned {earlier} and may be worth more"
+                "the latest upload counts, but an earlier one earned {earlier} and may be worth more"
             ),
             remedy: format!(
-                "{advice}{set_total}# With that total, also remove the penalty on the platform.\n"
+                "{advice}# With the following total, also remove the penalty on the platform.\n{set_total}"
             ),
         })
     }

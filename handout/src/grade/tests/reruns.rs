@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::folder::{CANVAS, Folder, LATE, download};
+use super::folder::{Folder, LATE, download};
 use super::repositories::{NO_LATE_WORK, clones};
 use super::sources::gradescope;
 use crate::grade::merge;

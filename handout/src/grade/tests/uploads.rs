@@ -45,6 +45,12 @@ fn the_better_upload_counts() {
 }
 
 #[test]
+fn so_it_does_among_uploads_that_are_equally_late() {
+    let mut out = twice(FLAT, 20, 40);
+    out.grade(&[("a_LATE_1_7_a.zip", 30)]).gives("36", "");
+}
+
+#[test]
 fn so_it_does_if_the_deadlines_download_is_graded_last() {
     let mut out = Folder::new(export(""), FLAT);
     out.grade(&[(LATE_UPLOAD, 20)]).gives("18", "");
@@ -175,7 +181,7 @@ fn where_the_platform_deducts_a_better_earlier_upload_is_flagged() {
 #[test]
 fn so_is_one_that_a_fix_makes_better() {
     let mut old = twice(BY_PLATFORM, 36, 40);
-    old.roster = export("36");
+    old.roster = export("36.5");
     old.mark().gives("40", "");
     old.regrade().grade(&[(LATE_UPLOAD, 40)]).gives("40?", "an earlier one earned 37");
 }
