@@ -7,9 +7,12 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 
-use crate::grade::marks;
+use crate::grade::intake::names::KnownNames;
+use crate::grade::intake::origin::Person;
+use crate::grade::marks::{self, Marks};
 use crate::grade::options::Outcome;
 use crate::grade::report::publish::{publish, tie_before_grading};
+use crate::grade::review::students;
 use crate::grade::review::ties::Ties;
 use crate::grade::roster::Roster;
 use crate::grade::run::uploads::{Previous, Uploads};
@@ -43,31 +46,57 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     let first = &parts[0].folder;
     Earlier::keep(Earlier::kept(first)?.as_ref(), out)?;
     marks::take_along(first, out)?;
-    let graded: BTreeMap<&String, (&Part, &Graded)> = parts
-        .iter()
-        .flat_map(|part| part.graded.iter().map(move |(name, one)| (name, (part, one))))
-        .collect();
+    // The marks' problems are reported with the grades.
+    let marks = Marks::read(out).ok().flatten().unwrap_or_default();
+    let graded = under_known_names(&parts, &log, &marks, roster.as_ref())?;
     let mut downloads = Downloads::read(&[out])?;
     downloads.merge(parts.iter().map(|part| Downloads::read(&[&part.folder])).collect::<Result<_>>()?);
     // The shards know nothing of the files that `regrade` has added, which are from no download.
     downloads
         .withdraw(&mut log, out, |old| !graded.contains_key(&old.name) && !old.origin.download.is_empty())?;
-    shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
+    shard::keep_class(graded.keys().map(String::as_str), out)?;
     let times = Ties::read(out)?.times;
-    for (name, (part, one)) in graded {
-        let mut one = one.clone();
-        if let Some(own) = log.get(name).filter(|_| one.carried.is_none()) {
+    for (name, (files, mut one)) in graded {
+        if let Some(own) = log.latest(&name).filter(|_| one.carried.is_none()) {
             let previous = Previous { graded: own, out, is_current: own.carried.is_none() };
             Uploads { out, grading, times: &times }.keep(&mut one, previous)?;
         }
-        if log.get(name).is_none_or(|own| *own != one && one.carried.is_none()) {
-            let place = Path::new("submissions").join(name);
-            Tree::read(&part.folder.join(&place), &|_| false)?
-                .sync(&out.join(&place), &|path| path.starts_with(EARLIER))?;
+        if log.get(&name).is_none_or(|own| *own != one && one.carried.is_none()) {
+            let place = out.join("submissions").join(name);
+            Tree::read(&files, &|_| false)?.sync(&place, &|path| path.starts_with(EARLIER))?;
             log.add(one)?;
         }
     }
     Ok(publish(out, roster.as_ref())?.summarize(started, outcome.strict))
+}
+
+/// Returns the records of all shards with their folders, under the names that the merged class has for their authors.
+fn under_known_names(
+    parts: &[Part],
+    log: &Log,
+    marks: &Marks,
+    roster: Option<&Roster>,
+) -> Result<BTreeMap<String, (PathBuf, Graded)>> {
+    let all = || parts.iter().flat_map(|part| part.graded.values().map(move |one| (part, one)));
+    let logged = &BTreeMap::from_iter(log.all().map(|one| (one.name.clone(), one.clone())));
+    let may_be_group = &|person: &Person| students::may_be_group(person, marks, roster);
+
+    // A shard keeps what a download under another name lacks, and so may have the old name too.
+    let current = shard::read_class(&parts[0].folder)?;
+    let class = all().filter(|(_, one)| current.contains(&one.name) || !logged.contains_key(&one.name));
+    let changed = KnownNames { logged, may_be_group }.changed(class.map(|(_, one)| (&one.name, &one.origin)));
+
+    let record = |(part, one): (&Part, &Graded)| {
+        (one.name.clone(), (part.folder.join("submissions").join(&one.name), one.clone()))
+    };
+    let mut records = BTreeMap::from_iter(all().map(record));
+    for (name, old) in changed {
+        let (files, mut one) = records.remove(&name).expect("the name is that of a record");
+        one.name.clone_from(&old.name);
+        one.origin.follow(&old.origin);
+        records.insert(old.name.clone(), (files, one));
+    }
+    Ok(records)
 }
 
 impl Part {

@@ -27,30 +27,50 @@ fn by_identity<T>(all: impl Iterator<Item = (Option<Identity>, T)>) -> BTreeMap<
         .collect()
 }
 
-/// Completes a download with what the records of earlier runs know about its authors.
-pub(crate) fn keep_names(class: &mut [Submission], logged: &BTreeMap<String, Graded>) {
-    let names = BTreeSet::from_iter(class.iter().map(|one| one.name.clone()));
-    let missing = logged.values().filter(|old| !names.contains(&old.name));
-    let missing = by_identity(missing.map(|old| (identity(&old.origin), old)));
-    let people =
-        BTreeSet::from_iter(class.iter().flat_map(|one| &one.origin.people).map(|one| one.name.clone()));
+/// The records of earlier runs.
+#[derive(Clone, Copy)]
+pub(crate) struct KnownNames<'a> {
+    pub(crate) logged: &'a BTreeMap<String, Graded>,
+    /// Returns whether an upload under this name may be that of a group.
+    pub(crate) may_be_group: &'a dyn Fn(&Person) -> bool,
+}
 
-    for new in class.iter_mut() {
-        // The login in a clone's name shows only beside those of the class.
-        if let Some(old) = logged.get(&new.name) {
-            new.keep_authors(&old.origin);
-        }
+impl<'a> KnownNames<'a> {
+    /// Returns the records that a class continues under other names, by the new name.
+    pub(crate) fn changed<'b>(
+        self,
+        class: impl Iterator<Item = (&'b String, &'b Origin)>,
+    ) -> BTreeMap<String, &'a Graded> {
+        let class = BTreeMap::from_iter(class);
+        let missing = self.logged.values().filter(|old| !class.contains_key(&old.name));
+        let missing = by_identity(missing.map(|old| (identity(&old.origin), old)));
+        let people =
+            BTreeSet::from_iter(class.values().flat_map(|origin| &origin.people).map(|one| &one.name));
+
+        // Canvas files a group's upload under one member, so another name with other files may be that of another group.
+        let has_moved = |old: &Origin, new: &Origin| {
+            let exists = old.people.iter().any(|person| people.contains(&person.name));
+            let are_groups = old.people.iter().chain(&new.people).all(self.may_be_group);
+            old.attachment != new.attachment && (exists || are_groups)
+        };
+        let unknown = class.iter().filter(|(name, _)| !self.logged.contains_key(**name));
+        let pairs = by_identity(unknown.map(|new| (identity(new.1), new)))
+            .into_iter()
+            .filter_map(|(identity, new)| Some((new, *missing.get(&identity)?)));
+        pairs
+            .filter(|((_, origin), old)| !has_moved(&old.origin, origin))
+            .map(|((name, _), old)| ((*name).clone(), old))
+            .collect()
     }
 
-    let unknown = class.iter_mut().filter(|new| !logged.contains_key(&new.name));
-    for (identity, new) in by_identity(unknown.map(|new| (identity(&new.origin), new))) {
-        let Some(old) = missing.get(&identity) else { continue };
-        // Canvas files a group's upload under one member. If the old group still exists, that member has changed groups.
-        let has_moved = old.origin.attachment != new.origin.attachment
-            && old.origin.people.iter().any(|person| people.contains(&person.name));
-        if !has_moved {
-            new.rename(&old.name, &old.origin);
+    /// Gives the submissions of a download their earlier names.
+    pub(crate) fn keep(self, class: &mut [Submission]) {
+        let changed = self.changed(class.iter().map(|one| (&one.name, &one.origin)));
+        for new in class.iter_mut() {
+            if let Some(old) = changed.get(&new.name) {
+                new.rename(&old.name, &old.origin);
+            }
         }
+        class.sort_by(|a, b| a.name.cmp(&b.name));
     }
-    class.sort_by(|a, b| a.name.cmp(&b.name));
 }

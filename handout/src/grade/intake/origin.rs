@@ -132,6 +132,20 @@ impl Origin {
         numbers.is_some_and(|(own, others)| own < others) && !is_part && (other.late || !self.late)
     }
 
+    /// Continues an older record by the same authors, who had other names.
+    pub(crate) fn follow(&mut self, old: &Self) {
+        // Marks are tied to the names of the uploads, and those contain their authors' names.
+        if self.order() == old.order() && self.uploads.len() == old.uploads.len() {
+            self.uploads.clone_from(&old.uploads);
+        }
+
+        for person in &mut self.people {
+            let before = old.people.iter().filter(|other| other.id() == person.id());
+            person.former_names =
+                before.flat_map(Person::names).filter(|it| **it != person.name).cloned().collect();
+        }
+    }
+
     /// Returns whether the download may have earlier work too.
     pub(crate) fn has_history(&self) -> bool {
         self.commit.is_some() || self.at.is_some() && self.uploads.len() > 1

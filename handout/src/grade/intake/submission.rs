@@ -82,7 +82,7 @@ impl Submission {
     }
 
     /// Takes the authors that a repository of this name had before, if the download does not show them.
-    pub(super) fn keep_authors(&mut self, old: &Origin) {
+    pub(crate) fn keep_authors(&mut self, old: &Origin) {
         if self.origin.people.is_empty() && self.is_repository() {
             self.set_authors(&old.people);
         }
@@ -91,18 +91,8 @@ impl Submission {
     /// Takes the name of an older record by the same authors.
     pub(super) fn rename(&mut self, name: &str, old: &Origin) {
         name.clone_into(&mut self.name);
-        // Marks are tied to the names of the uploads, and those contain their authors' names.
-        if self.origin.order() == old.order() && self.origin.uploads.len() == old.uploads.len() {
-            self.origin.uploads.clone_from(&old.uploads);
-        }
-
-        let mut people = self.origin.people.clone();
-        for person in &mut people {
-            let before = old.people.iter().filter(|other| other.id() == person.id());
-            person.former_names =
-                before.flat_map(Person::names).filter(|it| **it != person.name).cloned().collect();
-        }
-        self.set_authors(&people);
+        self.origin.follow(old);
+        self.set_authors(&self.origin.people.clone());
     }
 
     fn set_authors(&mut self, people: &[Person]) {

@@ -12,9 +12,10 @@ use crate::grade::marks::late::{self, Clue, Clues, Policy, Rules, Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::typed::Typed;
 use crate::grade::marks::versions::{Comparison, Tests};
+use crate::grade::review::paste;
 use crate::grade::review::reason::Reason;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Adjustment, Version, total};
+use crate::grade::store::grades::{Adjustment, Graded, Version, total};
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;
@@ -93,6 +94,10 @@ impl Marks {
 
     pub(crate) fn platform_deducts(&self) -> bool {
         self.late.as_ref().is_some_and(|policy| policy.by_platform && !policy.has_penalty())
+    }
+
+    pub(crate) fn has_teams(&self) -> bool {
+        !self.team.is_empty()
     }
 
     /// Returns the late policy, unless the platform applies it.
@@ -186,7 +191,7 @@ impl Marks {
                 }
             }
         }
-        self.set_totals(class, names, applied);
+        self.set_totals(class, names, &rulings, applied);
         check_maximum(class, applied);
         for graded in &class.graded {
             applied.done.extend(graded.adjustments().map(|line| format!("{}: {line}", graded.name)));
@@ -195,7 +200,7 @@ impl Marks {
     }
 
     /// Applies `[[total]]` as the award or the deduction that leads to it.
-    fn set_totals(&self, class: &mut Class, names: &Names, applied: &mut Applied) {
+    fn set_totals(&self, class: &mut Class, names: &Names, rulings: &[Ruling], applied: &mut Applied) {
         for Deduct { submissions, points, percent, why } in &self.total {
             let wanted = points.xor(percent.map(|percent| class.points() * percent / 100.0));
             let Some(wanted @ 0.0..=1e6) = wanted else {
@@ -207,11 +212,23 @@ impl Marks {
             for target in applied.each("total", names, submissions) {
                 applied.totals.insert(target);
                 match target {
-                    Target::Submission(at) => class.graded[at].set_total(wanted, why),
+                    Target::Submission(at) => {
+                        let best = self.best_points(&class.graded[at], &rulings[at]);
+                        applied
+                            .outgrown
+                            .extend((why == paste::EARLIER_WORK && best > wanted).then_some((at, best)));
+                        class.graded[at].set_total(wanted, why);
+                    }
                     Target::Absent(row) => *applied.awarded.entry(row).or_default() = wanted,
                 }
             }
         }
+    }
+
+    /// Returns the most points that any version of a submission is known to be worth.
+    fn best_points(&self, graded: &Graded, ruling: &Ruling) -> f64 {
+        let earlier = ruling.earlier_points.unwrap_or(0.0);
+        if self.platform_deducts() { graded.earned_with(earlier) } else { graded.earned().max(earlier) }
     }
 
     fn deducted_percent(&self, names: &Names) -> BTreeMap<Target, f64> {
@@ -265,13 +282,12 @@ impl Marks {
                 continue;
             }
             let own = stated.remove(&at).unwrap_or_default();
-            let is_mailed = graded.replaced_hash.is_some();
-            let is_overruled = !own.times.is_empty() && graded.origin.is_dated() && !is_mailed;
+            let is_overruled = !own.times.is_empty() && graded.origin.is_dated();
             let mut clues = clues.remove(&at).unwrap_or_default();
             clues.times.extend(times(&graded.origin));
             clues.extensions.extend_from_slice(&own.extensions);
             if !own.times.is_empty() {
-                // The stated time is that of the last replacement, so what that has set aside is earlier work.
+                // The stated time may be that of the last replacement, which makes earlier work of what that has set aside.
                 let dated = |version| Version { times: clues.values(), ..version };
                 graded.versions.extend(graded.set_aside.drain(..).map(dated));
                 clues.times.clone_from(&own.times);

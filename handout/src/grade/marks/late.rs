@@ -166,8 +166,10 @@ pub(crate) struct Ruling {
     pub(crate) times: Vec<Time>,
     /// Whether the work that counts is late, or may be late on a platform that deducts.
     pub(crate) may_be_late: bool,
-    /// If the platform deducts from the latest upload, the most test points of an earlier one that may be less late.
+    /// The most test points of the earlier work that may be worth more, although it does not count.
     pub(crate) earlier_points: Option<f64>,
+    /// Whether the platform calls that work late too.
+    pub(crate) is_earlier_late: bool,
     /// The penalty of the latest work.
     pub(crate) percent: f64,
     /// The points after waivers and the late policy, before other marks.

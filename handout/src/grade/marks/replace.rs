@@ -40,19 +40,28 @@ impl Marks {
                 upload.as_ref().filter(|upload| **upload != format!("{:.8}", old.uploaded()))
             {
                 old.doubts.push(format!("{NEW_UPLOAD} that had {} test points", new.tested()));
+                let mut originals = Vec::new();
                 // The replacement still stands for its upload, which is now earlier work.
-                for version in old.versions.iter_mut().filter(|one| format!("{:.8}", one.id) == *upload) {
+                for version in old
+                    .versions
+                    .iter_mut()
+                    .filter(|one| format!("{:.8}", one.id) == *upload && !one.is_set_aside)
+                {
+                    // Its times may be those of the replacement.
+                    let original = Version { times: Vec::new(), is_set_aside: true, ..version.clone() };
+                    originals.extend(original.suites.is_some().then_some(original));
                     version.suites = Some(new.suites.clone());
                     version.folder = Some(new.name.clone());
                     version.is_lost = false;
                 }
+                old.versions.extend(originals);
                 continue;
             }
 
             let mut set_aside = old.set_aside.clone();
             set_aside.extend(old.refused.is_none().then(|| Version {
                 suites: Some(old.suites.clone()),
-                folder: Some(old.folder().to_owned()),
+                is_set_aside: true,
                 ..Version::of(old.hash.clone(), &old.origin)
             }));
 

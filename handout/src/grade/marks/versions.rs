@@ -22,17 +22,18 @@ impl Tests<'_> {
     /// Notes the best of the uploads that may be less late than the latest, whose penalty only the platform knows. Returns the
     /// position of a version that has to be graded first.
     pub(crate) fn compare_for_platform(self, graded: &Graded, ruling: &mut Ruling) -> Option<usize> {
-        let is_punctual = |version: &Version| late::is_late(&times(version, graded)) == Some(false);
-        let first = graded.versions.iter().rposition(is_punctual).unwrap_or(0);
+        let is_late = |version: &Version| late::is_late(&times(version, graded));
+        let uploads = Vec::from_iter(earlier(graded).filter(|(_, version)| !version.is_set_aside));
+        let first = uploads.iter().rposition(|(_, version)| is_late(version) == Some(false)).unwrap_or(0);
 
-        for (at, version) in graded.versions.iter().enumerate().skip(first) {
+        for (at, version) in uploads.into_iter().skip(first) {
             let doubt = self.doubt(version, "an earlier upload");
             ruling.doubts.extend(doubt.clone());
             if doubt == Some(Reason::UngradedEarlierWork) {
                 return Some(at);
             }
-            if version.earned() > ruling.earlier_points.unwrap_or(0.0) {
-                ruling.earlier_points = Some(version.earned());
+            if note_points(ruling, version.earned()) {
+                ruling.is_earlier_late = is_late(version) == Some(true);
             }
         }
         None
@@ -144,7 +145,8 @@ impl Comparison<'_> {
                 format!(
                     "the work within its extension counts, but earlier work earns more: {points} against {latest}"
                 )
-            } else if version.is_lost || self.is_overruled || !candidate.is_certain() {
+            } else if version.is_lost || version.is_set_aside || self.is_overruled || !candidate.is_certain()
+            {
                 let proviso = if times(version, graded).is_empty() { ", if that was punctual" } else { "" };
                 format!(
                     "the late upload counts, but an earlier one earned more: {points} against {latest}{proviso}"
@@ -157,6 +159,7 @@ impl Comparison<'_> {
                 count(graded, candidate.at, percent, note);
                 continue;
             };
+            note_points(ruling, points);
             let remedy = paste::alternative(&paste::total(&graded.name, &points.to_string()));
             ruling.doubts.push(Reason::MayBeTooLow { text, remedy });
         }
@@ -164,7 +167,9 @@ impl Comparison<'_> {
         if let Some(version) = graded.versions.iter().find(|version| version.counts) {
             ruling.time += &format!("; the earlier work that counts: {}", self.show(version, graded));
             // However late the latest work is, it earns less.
-            if ruling.error == Some(Reason::UnknownDelay) && graded.versions.last() == Some(version) {
+            if ruling.error == Some(Reason::UnknownDelay)
+                && graded.versions.iter().rfind(|other| !other.is_set_aside) == Some(version)
+            {
                 ruling.error = None;
             }
         }
@@ -212,11 +217,14 @@ impl Comparison<'_> {
             versions[one.at].until.clone().is_some_and(|until| self.penalty(Time::At(until)) > one.percent())
         };
         let are_commits = graded.origin.commit.is_some();
-        let mut all = Vec::from_iter((0..versions.len()).rev().map(candidate));
+        let mut all = Vec::from_iter(earlier(graded).rev().map(|(at, _)| candidate(at)));
         all.retain(|one| one.percent() < Some(latest) || !are_commits && one.percent() == Some(latest));
         all.retain(|one| !versions[one.at].is_rewritten || goes_on_later(one));
+        // If nothing else dates a replaced upload, the stated time is its own.
+        all.retain(|one| !versions[one.at].is_set_aside || one.is_certain());
 
-        let kind = |one: &Candidate| (one.penalty, versions[one.at].is_rewritten);
+        let kind =
+            |one: &Candidate| (one.penalty, versions[one.at].is_rewritten, versions[one.at].is_set_aside);
         all.dedup_by(|older, newer| {
             kind(older) == kind(newer)
                 && (are_commits || older.is_certain() && older.percent() == Some(0.0))
@@ -225,6 +233,26 @@ impl Comparison<'_> {
         all.reverse();
         all
     }
+}
+
+/// Notes the points of earlier work, and returns whether they are the most so far.
+fn note_points(ruling: &mut Ruling, points: f64) -> bool {
+    let is_best = points > ruling.earlier_points.unwrap_or(0.0);
+    if is_best {
+        ruling.earlier_points = Some(points);
+    }
+    is_best
+}
+
+/// Returns the versions with their positions. Staff may have gone back to an older upload, and then the newer ones are no earlier work.
+fn earlier(graded: &Graded) -> impl DoubleEndedIterator<Item = (usize, &Version)> {
+    let latest =
+        Some(graded.origin.order()).filter(|order| *order != (None, None) && graded.origin.commit.is_none());
+    graded
+        .versions
+        .iter()
+        .enumerate()
+        .filter(move |(_, version)| latest.is_none_or(|order| version.order() <= order))
 }
 
 /// Returns the times of a version: those that it had as the latest work, or else that of its download.
@@ -243,10 +271,6 @@ fn concerns_that_stay(graded: &Graded, version: &Version) -> Vec<Reason> {
     let mut concerns = graded.concerns();
     if version.folder.is_some() {
         concerns.retain(|concern| Stored::parse(&concern.stored()) != Stored::NewUpload);
-    }
-    if graded.replaced_hash.is_some() {
-        concerns
-            .push(Reason::inspect("the replacement counts as late, so earlier work earns more and counts"));
     }
     concerns
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::grade::marks::Applied;
 use crate::grade::marks::late::Ruling;
 use crate::grade::marks::names::Target;
-use crate::grade::review::reason::Reason;
+use crate::grade::review::reason::{LATE_UPLOAD, Reason};
 use crate::grade::review::student::Student;
 use crate::grade::roster::{Entry, Matches, Roster};
 use crate::grade::store::class::Class;
@@ -49,6 +49,9 @@ struct Standing {
     is_set: bool,
     #[serde(skip)]
     may_be_late: bool,
+    /// Whether an earlier version counts.
+    #[serde(skip)]
+    is_earlier: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -109,6 +112,7 @@ impl Standings {
                         ],
                         tested: graded.tested() / all,
                         may_be_late: rulings[at].may_be_late,
+                        is_earlier: graded.versions.iter().any(|version| version.counts),
                         ..plain
                     }
                 }
@@ -240,12 +244,12 @@ fn cause(old: &Standing, new: &Standing) -> &'static str {
         }
         (Some(old), Some(new)) if old.name != new.name => "another submission counts now",
         (Some(earlier), Some(work)) if new.may_be_late && earlier != work && earlier.order <= work.order => {
-            "another upload counts now, which may be late"
+            LATE_UPLOAD
         }
         (Some(old), Some(new)) if old.hash != new.hash => {
             "other files count now, and they are not a newer upload"
         }
-        _ if old.tested > new.tested => "the same files earned less in the tests",
+        _ if old.tested > new.tested && !new.is_earlier => "the same files earned less in the tests",
         _ => "the submission time, the team or the scale has changed",
     }
 }

@@ -3,6 +3,9 @@
 
 use std::fmt::Write;
 
+/// The reason in the `[[total]]` that is offered for the points of earlier work.
+pub(crate) const EARLIER_WORK: &str = "earlier work";
+
 /// Returns a TOML string that a terminal and a page show unchanged.
 fn quoted(text: &str) -> String {
     let mut quoted = String::new();
@@ -42,7 +45,7 @@ pub(crate) fn overwrite(student: &str, grade: &str, computed: f64) -> String {
 pub(crate) fn total(submission: &str, points: &str) -> String {
     let effect = format!("Sets the total to {points} test points, whatever the tests and other marks give.");
     let names = list([submission]);
-    format!("# {effect}\n[[total]]\nsubmissions = {names}\npoints = {points}\nwhy = \"earlier work\"\n")
+    format!("# {effect}\n[[total]]\nsubmissions = {names}\npoints = {points}\nwhy = \"{EARLIER_WORK}\"\n")
 }
 
 pub(crate) fn replace(submission: &str, hash: &str, with: &str) -> String {

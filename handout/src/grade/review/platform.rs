@@ -10,7 +10,7 @@ use crate::grade::review::paste;
 use crate::grade::review::reason::Reason;
 use crate::grade::roster::{Matches, Roster};
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{cents, total};
+use crate::grade::store::grades::{Graded, cents};
 
 /// A marked class whose platform deducts for lateness.
 pub(crate) struct Deducted<'a> {
@@ -27,33 +27,10 @@ impl Deducted<'_> {
         [self.earlier_upload(row, at), self.lowered_total(row, at), self.split_team(at)].into_iter().flatten()
     }
 
-    /// Doubts a late upload until an export shows that it is worth as much as the earlier ones.
     pub(crate) fn earlier_upload(&self, row: usize, at: usize) -> Option<Reason> {
-        let graded = &self.class.graded[at];
-        let tested = self.rulings[at].earlier_points.filter(|_| !self.has_total(at))?;
-        let points = total([graded.earned(), tested, -graded.tested()]);
-        let earlier = self.scaled(points);
-
-        // An export can be older than the late upload, unless it has that upload's higher grade.
-        let has_improved = points < graded.earned();
-        if has_improved && self.exported(row, at).is_some_and(|grade| grade >= earlier) {
-            return None;
-        }
-
-        let advice = if has_improved {
-            "# Import, export and run `mark`. This flag ends unless the penalty leaves less.\n"
-        } else {
-            ""
-        };
-        let set_total = paste::alternative(&paste::total(&graded.name, &points.to_string()));
-        Some(Reason::MayBeTooLow {
-            text: format!(
-                "the latest upload counts, but an earlier one earned {earlier} and may be worth more"
-            ),
-            remedy: format!(
-                "{advice}# With the following total, also remove the penalty on the platform.\n{set_total}"
-            ),
-        })
+        let scale = self.roster.scale(self.class.points());
+        earlier_upload(&self.class.graded[at], &self.rulings[at], scale, self.exported(row, at))
+            .filter(|_| !self.has_total(at))
     }
 
     fn lowered_total(&self, row: usize, at: usize) -> Option<Reason> {
@@ -92,4 +69,37 @@ impl Deducted<'_> {
     fn scaled(&self, points: f64) -> f64 {
         cents(points * self.roster.scale(self.class.points()))
     }
+}
+
+/// Doubts a late upload until its `exported` grade shows that it is worth as much as the earlier ones.
+pub(crate) fn earlier_upload(
+    graded: &Graded,
+    ruling: &Ruling,
+    scale: f64,
+    exported: Option<f64>,
+) -> Option<Reason> {
+    let points = graded.earned_with(ruling.earlier_points?);
+    let earlier = cents(points * scale);
+
+    // An export can be older than the late upload, unless it has that upload's higher grade.
+    let has_improved = points < graded.earned();
+    if has_improved && exported.is_some_and(|grade| grade >= earlier) {
+        return None;
+    }
+
+    let (upload, penalty) = if ruling.is_earlier_late {
+        ("an earlier late one", "set the penalty on the platform to that of the earlier upload")
+    } else {
+        ("an earlier one", "remove the penalty on the platform")
+    };
+    let advice = if has_improved {
+        "# Import, export and run `mark`. This flag ends unless the penalty leaves less.\n"
+    } else {
+        ""
+    };
+    let set_total = paste::alternative(&paste::total(&graded.name, &points.to_string()));
+    Some(Reason::MayBeTooLow {
+        text: format!("the latest upload counts, but {upload} earned {earlier} and may be worth more"),
+        remedy: format!("{advice}# With the following total, also {penalty}.\n{set_total}"),
+    })
 }

@@ -91,7 +91,7 @@ impl<'a> Questions<'a> {
         let reasons = || students.iter().flat_map(|at| &self.students[*at].doubts);
         if reasons().any(Reason::review_overwrites) {
             "# First answer the flag about the grade in the roster.\n".to_owned()
-        } else if reasons().any(Reason::needs_grading) {
+        } else if reasons().any(|reason| reason.needs_grading() || reason.needs_time()) {
             paste::alternative(&table)
         } else if reasons().any(|reason| matches!(reason, Reason::MayBeTooLow { .. })) {
             paste::disarmed(&table)

@@ -10,6 +10,9 @@ const FELL: &str = "the computed grade fell";
 pub(crate) const HOME_RUN: &str = "its author had";
 pub(crate) const NEW_UPLOAD: &str = "a new upload counts instead of a replacement";
 pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
+pub(crate) const OLD_TIME: &str = "the upload has changed since its `[[submitted]]`";
+/// The cause of a fall that a late policy would prevent.
+pub(crate) const LATE_UPLOAD: &str = "another upload counts now, which may be late";
 
 /// See the module. Each reason with a remedy of its own has a variant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
@@ -90,6 +93,11 @@ impl Reason {
         )
     }
 
+    /// Returns whether `[[submitted]]` has the time of another upload.
+    pub(crate) fn needs_time(&self) -> bool {
+        matches!(self, Self::Inspect(text) if text.starts_with(OLD_TIME))
+    }
+
     /// Returns the platform's grade that stays in the gradebook for this reason.
     pub(crate) fn kept_grade(&self) -> Option<&str> {
         match self {
@@ -110,6 +118,12 @@ impl Reason {
             Self::Machine { .. } => "# Or run its tests again, with `cargo handout regrade`.\n".to_owned(),
             Self::TimesDisagree { .. } => paste::alternative(&paste::submitted(submission)),
             Self::MayBeTooLow { remedy, .. } => remedy.clone(),
+            Self::Fell { cause: LATE_UPLOAD, .. } => {
+                "# With a late policy in `[late]`, the best version counts.\n".to_owned()
+            }
+            _ if self.needs_time() => {
+                "# Change `at` in that table to the time of the new upload.\n".to_owned()
+            }
             _ => String::new(),
         }
     }

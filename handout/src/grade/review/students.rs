@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
+use crate::grade::intake::origin::Person;
 use crate::grade::marks::late::{Clues, Ruling};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::{Applied, Marks, misfits};
 use crate::grade::report::recipients::Recipients;
 use crate::grade::review::enrollment::notice_returns;
 use crate::grade::review::falls::{self, Baselines, Fall, Standings};
-use crate::grade::review::platform::Deducted;
+use crate::grade::review::paste;
+use crate::grade::review::platform::{self, Deducted};
 use crate::grade::review::questions::{Question, Questions};
 use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::review::student::Student;
@@ -294,10 +296,21 @@ impl Review<'_> {
         let fall = self.falls.get(&self.class.graded[at].name).map(Fall::reason);
         let mut concerns = Vec::from_iter(own.chain(self.rulings[at].doubts.iter().cloned()).chain(fall));
 
+        // With a roster, this is asked about each student.
+        if self.marks.platform_deducts() && self.deducted.is_none() {
+            concerns.extend(platform::earlier_upload(&self.class.graded[at], &self.rulings[at], 1.0, None));
+        }
+
         // A total overrides the points of any work.
         if self.applied.totals.contains(&Target::Submission(at)) {
             concerns.retain(|concern| !matches!(concern, Reason::MayBeTooLow { .. }));
         }
+        concerns.extend(self.applied.outgrown.get(&at).map(|points| Reason::MayBeTooLow {
+            text: format!(
+                "its work now earns {points} test points, more than its `[[total]]` for earlier work"
+            ),
+            remedy: "# Or delete that table.\n".to_owned(),
+        }));
         concerns
     }
 
@@ -312,9 +325,14 @@ impl Review<'_> {
 
         if let Some(at) = entry.submission {
             if let Some(better) = entry.candidates.iter().find(|other| self.would_earn_more(**other, at)) {
-                let [latest, better] = [at, *better].map(|at| &self.class.graded[at].name);
-                let text = format!("the latest submission counts, but earns less: {latest} after {better}");
-                doubts.push(Reason::may_be_too_low(text));
+                let [latest, better] = [at, *better].map(|at| &self.class.graded[at]);
+                doubts.push(Reason::MayBeTooLow {
+                    text: format!(
+                        "the latest submission counts, but earns less: {} after {}",
+                        latest.name, better.name
+                    ),
+                    remedy: paste::alternative(&paste::team(&latest.name, latest.tested(), &[])),
+                });
             }
             doubts.extend(self.deducted.iter().flat_map(|deducted| deducted.doubts(row, at)));
         } else {
@@ -438,4 +456,10 @@ pub(crate) fn extensions(
     let mut clues = BTreeMap::new();
     marks.extend(&Names::of(class, roster.zip(matches.as_ref())), &mut clues, &mut applied);
     clues
+}
+
+/// Returns whether the platform's name for an upload may be that of a group, whose points several students get.
+pub(crate) fn may_be_group(person: &Person, marks: &Marks, roster: Option<&Roster>) -> bool {
+    let Some(roster) = roster else { return marks.has_teams() };
+    roster.may_be_group(person, marks.has_teams())
 }

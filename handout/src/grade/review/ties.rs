@@ -64,9 +64,9 @@ impl Times {
         let entry = |(at, graded): (usize, &Graded)| {
             let is_stale = stale.contains(&Target::Submission(at));
             let times = if is_stale { self.of(graded) } else { &rulings[at].times };
-            (!times.is_empty()).then(|| (Self::key(graded), times.to_vec()))
+            (Self::key(graded), times.to_vec())
         };
-        self.0 = class.iter().enumerate().filter_map(entry).collect();
+        self.0 = class.iter().enumerate().map(entry).collect();
     }
 
     /// Puts back the times that were recorded before.

@@ -1,5 +1,6 @@
 //! Recognizes the platform's own late penalties in an export. Canvas imports a grade before its deduction, and exports it after.
 
+use super::history::Exported;
 use super::table::number;
 use super::{Entry, Matches, Roster};
 use crate::console::listed;
@@ -33,13 +34,20 @@ impl Roster {
                 continue;
             }
 
+            let upload = entry.submission.map(|at| (class[at].uploaded(), class[at].origin.order()));
+            let cell = Exported {
+                student: self.key(*row),
+                grade: exported.clone(),
+                upload: serde_json::json!(upload).to_string(),
+                is_new: self.is_new,
+            };
             if !self.is_late(*row, entry, class) {
-                history.note_undeducted(self.key(*row), exported);
+                history.note_undeducted(cell);
                 continue;
             }
 
             let is_own = self.own_grade(*row).is_some();
-            if let Some(imported) = history.before_deduction(&self.key(*row), &exported, is_own) {
+            if let Some(imported) = history.before_deduction(&cell, is_own) {
                 lines.push(format!("{}: {exported} instead of {imported}", listed([self.student(*row)])));
                 roster.table.rows[*row][self.column] = imported;
                 roster.deducted.insert(*row, exported);

@@ -36,6 +36,19 @@ pub(crate) struct History {
 struct Deduction {
     imported: String,
     exported: String,
+    /// The student's upload at the time of the export. Older folders lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    upload: Option<String>,
+}
+
+/// A student's cell in an export.
+pub(super) struct Exported {
+    pub(super) student: String,
+    pub(super) grade: String,
+    /// Identifies the student's latest upload.
+    pub(super) upload: String,
+    /// Whether the export is new. An earlier run's may be older than the upload.
+    pub(super) is_new: bool,
 }
 
 fn hash(cells: &Cells) -> String {
@@ -87,19 +100,26 @@ impl History {
         self.books.last()?.get(student)
     }
 
-    /// Returns the imported grade that a late student's lower one stands for. The first lower grade is taken for a deduction, and a later
-    /// one only if it deducts as much from a newer grade. Any other may be a person's. A cell that `is_own` shows a grade without any deduction.
-    pub(super) fn before_deduction(
-        &mut self,
-        student: &str,
-        exported: &String,
-        is_own: bool,
-    ) -> Option<String> {
+    /// Returns the imported grade that a late student's lower one stands for. The first lower grade after each upload is taken for a
+    /// deduction, and a later one only if it deducts as much from a newer grade. Any other may be a person's. A cell that `is_own` shows a
+    /// grade without any deduction.
+    pub(super) fn before_deduction(&mut self, cell: &Exported, is_own: bool) -> Option<String> {
+        let (student, exported) = (&*cell.student, &cell.grade);
         let last = self.last(student)?;
-        let imported = match self.deductions.get(student) {
+        let known = self.deductions.get(student);
+        let is_older = |known: &Deduction| {
+            known.upload.as_ref().is_some_and(|upload| *upload != cell.upload)
+                && self.has(student, &known.imported)
+        };
+
+        let imported = match known {
             Some(known) if known.exported == *exported => &known.imported,
             // An older grade that comes back after an import is a deduction that happens to equal it.
             known if is_own && (known.is_none() || number(last) <= number(exported)) => exported,
+            // The platform deducts from the grade that it has as soon as the upload arrives.
+            Some(known) if is_older(known) => {
+                [last, &known.imported].into_iter().find(|grade| number(grade) > number(exported))?
+            }
             Some(known) if known.imported != known.exported => {
                 self.with_same_deduction(student, known, exported)?
             }
@@ -108,7 +128,8 @@ impl History {
         };
 
         let imported = imported.clone();
-        let deduction = Deduction { imported: imported.clone(), exported: exported.clone() };
+        let upload = known.filter(|_| !cell.is_new).map_or(Some(cell.upload.clone()), |it| it.upload.clone());
+        let deduction = Deduction { imported: imported.clone(), exported: exported.clone(), upload };
         self.deductions.insert(student.to_owned(), deduction);
         if imported == *exported {
             return None;
@@ -131,11 +152,11 @@ impl History {
         written.iter().copied().rfind(fits)
     }
 
-    /// Notes the grade of a student who is not late, so that it is not taken for a deduction after a late upload.
-    pub(super) fn note_undeducted(&mut self, student: String, exported: String) {
-        if !self.has(&student, &exported) {
-            self.deductions.insert(student, Deduction { imported: exported.clone(), exported });
-        }
+    /// Notes the grade of a student who is not late. If it is a person's, it is not taken for a deduction after a late upload.
+    pub(super) fn note_undeducted(&mut self, cell: Exported) {
+        let deduction =
+            Deduction { imported: cell.grade.clone(), exported: cell.grade, upload: Some(cell.upload) };
+        self.deductions.insert(cell.student, deduction);
     }
 
     /// Adds the grades that were written over an export with these students.

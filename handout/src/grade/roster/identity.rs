@@ -68,6 +68,20 @@ impl People<'_> {
     /// Returns whether a platform's name for an upload fits a row: the row's name in any order or with additions, one of its teams,
     /// or Moodle's name under anonymous marking. Former names count on both sides.
     pub(super) fn may_be(self, row: usize, person: &Person) -> bool {
+        self.table.name(row).is_none()
+            || self.is_called(row, person)
+            || squeezed(&person.name) == "participant"
+            || !self.index.has(Key::Moodle) && self.team_called(row, &person.name).is_some()
+    }
+
+    pub(super) fn may_be_group(self, person: &Person, has_teams: bool) -> bool {
+        let is_in_team =
+            |row| [Key::Team, Key::Group].iter().any(|key| !self.index.teams_of(row, *key).is_empty());
+        let fits = |row: &usize| (has_teams || is_in_team(*row)) && !self.is_called(*row, person);
+        self.find(person).is_none_or(|hit| hit.rows.iter().all(fits))
+    }
+
+    fn is_called(self, row: usize, person: &Person) -> bool {
         let fits = |own: &str, name: &str| {
             let (all, parts) = (squeezed(name), words(name));
             let own = words(own);
@@ -75,10 +89,7 @@ impl People<'_> {
             is_reordered || !own.is_empty() && own.iter().all(|word| parts.contains(word))
         };
 
-        self.table.name(row).is_none()
-            || self.table.names(row).any(|own| person.names().any(|name| fits(&own, name)))
-            || squeezed(&person.name) == "participant"
-            || !self.index.has(Key::Moodle) && self.team_called(row, &person.name).is_some()
+        self.table.names(row).any(|own| person.names().any(|name| fits(&own, name)))
     }
 
     /// Returns the team or group of a row that Canvas would give this name.

@@ -131,6 +131,7 @@ impl Roster {
             );
         }
 
+        self.is_new = self.kept.text != before.kept.text;
         let stated = self.stated_maximum;
         let has_changed = stated.is_some() && stated != before.stated_maximum && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {

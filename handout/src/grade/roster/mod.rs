@@ -62,6 +62,8 @@ pub(crate) struct Roster {
     /// The column for the points.
     column: usize,
     is_new_column: bool,
+    /// Whether it differs from the last run's.
+    is_new: bool,
     stated_maximum: Option<f64>,
     /// The reason to doubt that a new column is meant.
     question: Option<String>,
@@ -138,6 +140,7 @@ impl Roster {
             table,
             column,
             is_new_column,
+            is_new: false,
             question,
             own: Cells::new(),
             undone: Cells::new(),
@@ -230,6 +233,11 @@ impl Roster {
     pub(crate) fn authors(&self, graded: &Graded) -> BTreeSet<usize> {
         let people = People { table: &self.table, index: &self.index };
         matching::authors(people, graded)
+    }
+
+    /// Returns whether a name may be that of a team, since it is not its uploader's own. `has_teams` says that the marks have some.
+    pub(crate) fn may_be_group(&self, person: &Person, has_teams: bool) -> bool {
+        People { table: &self.table, index: &self.index }.may_be_group(person, has_teams)
     }
 
     /// Returns whether an author in the download is a team, if the roster knows the author.

@@ -1,12 +1,14 @@
 //! The facts that a run of `grade` begins with: its options, completed by what earlier runs knew.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
 use jiff::Zoned;
 
 use crate::console::listed;
-use crate::grade::intake::names::keep_names;
+use crate::grade::intake::names::KnownNames;
+use crate::grade::intake::origin::Person;
 use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::late;
 use crate::grade::marks::{self, Marks};
@@ -113,9 +115,22 @@ impl<'a> Facts<'a> {
         let mut intake = intake::find(&options.submissions, &own, options.platform, course)?;
         intake.downloads.retain(|_| !options.only_adds);
 
-        let logs =
-            self.folders().into_iter().rev().filter_map(|folder| log::read(&folder.join(log::FILE)).ok());
-        keep_names(&mut intake.submissions, &logs.flat_map(|(_, class)| class).collect());
+        let read =
+            |folder: &Path| log::read(&folder.join(log::FILE)).map(|(_, class)| class).unwrap_or_default();
+        let earlier = self.earlier_folder().map(read).unwrap_or_default();
+        let logged = BTreeMap::from_iter(earlier.clone().into_iter().chain(read(&options.out)));
+        // The login in a clone's name shows only beside those of the class.
+        for new in &mut intake.submissions {
+            if let Some(old) = logged.get(&new.name) {
+                new.keep_authors(&old.origin);
+            }
+        }
+
+        // All shards must agree on the names, so what only one of them knows is left to the merge.
+        let logged = if options.shard.is_some() { &earlier } else { &logged };
+        let may_be_group =
+            &|person: &Person| students::may_be_group(person, &self.marks, self.roster.as_ref());
+        KnownNames { logged, may_be_group }.keep(&mut intake.submissions);
         Ok(intake)
     }
 

@@ -268,7 +268,9 @@ impl<'a> Pending<'a> {
             earlier.is_some_and(|old| old.hash == new.hash && old.carried.is_none() && self.covers(old));
 
         let out = &self.facts.options.out;
-        let in_log = logged.as_ref().map(|graded| Previous { graded, out, is_current: true });
+        // A download that has lacked the submission meanwhile must not cost it its earlier uploads.
+        let last = locked(&self.log).latest(name).filter(|old| old.carried.is_none()).cloned();
+        let in_log = last.as_ref().map(|graded| Previous { graded, out, is_current: true });
         let in_earlier = earlier.zip(self.facts.earlier_folder());
         let in_earlier = in_earlier.map(|(graded, out)| Previous { graded, out, is_current: false });
         new.versions = submission.versions(self.course);

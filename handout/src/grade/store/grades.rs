@@ -202,6 +202,9 @@ pub(crate) struct Version {
     /// Its folder within `submissions/`, if `[[replace]]` has made it a version.
     #[serde(skip)]
     pub(crate) folder: Option<String>,
+    /// Whether `[[replace]]` keeps it from counting.
+    #[serde(skip)]
+    pub(crate) is_set_aside: bool,
 }
 
 impl Version {
@@ -454,6 +457,11 @@ impl Graded {
     pub(crate) fn all_suites(&mut self) -> impl Iterator<Item = &mut SuiteGrade> {
         let versions = self.versions.iter_mut().chain(&mut self.set_aside);
         self.suites.iter_mut().chain(versions.flat_map(|version| version.suites.iter_mut().flatten()))
+    }
+
+    /// Returns its points if the tests gave these instead.
+    pub(crate) fn earned_with(&self, tested: f64) -> f64 {
+        total([self.earned(), tested, -self.tested()])
     }
 
     /// Adds a note that needs a review.

@@ -28,12 +28,15 @@ type Submissions = BTreeMap<String, Graded>;
 pub(crate) struct Log {
     file: File,
     done: Submissions,
+    /// The last grades of those that were taken out.
+    withdrawn: Submissions,
 }
 
 /// Reads a log, or a `results.jsonl`, which has the same lines. A line that was cut is left out.
 pub(crate) fn read(path: &Path) -> Result<(Grading, Submissions)> {
     let text = portable::read_text(path).with_context(|| format!("cannot read `{}`", path.display()))?;
-    parse(path, whole_lines(text.as_bytes()))
+    let (grading, [done, _]) = parse(path, whole_lines(text.as_bytes()))?;
+    Ok((grading, done))
 }
 
 /// Returns the lines that have an end: the last one may have been cut when the grader was killed.
@@ -42,7 +45,8 @@ fn whole_lines(bytes: &[u8]) -> &[u8] {
     &bytes[..end]
 }
 
-fn parse(path: &Path, lines: &[u8]) -> Result<(Grading, Submissions)> {
+/// Returns the grading, with the current and the withdrawn submissions.
+fn parse(path: &Path, lines: &[u8]) -> Result<(Grading, [Submissions; 2])> {
     let text = std::str::from_utf8(lines).with_context(|| format!("`{}` is damaged", path.display()))?;
     if let Some(schema) = format::newer_schema(text.lines().next().unwrap_or_default(), SCHEMA) {
         bail!(
@@ -54,16 +58,17 @@ fn parse(path: &Path, lines: &[u8]) -> Result<(Grading, Submissions)> {
     let grading = serde_json::from_str(lines.next().unwrap_or_default())
         .with_context(|| format!("`{}` does not begin like a log of `grade`", path.display()))?;
     let mut done = Submissions::new();
+    let mut withdrawn = Submissions::new();
     for (line, number) in lines.zip(2..) {
         let graded: Graded = serde_json::from_str(line)
             .with_context(|| format!("`{}`, line {number}, is damaged", path.display()))?;
         if graded.record == WITHDRAWN {
-            done.remove(&graded.name);
+            withdrawn.extend(done.remove_entry(&graded.name));
         } else {
             done.insert(graded.name.clone(), graded);
         }
     }
-    Ok((grading, done))
+    Ok((grading, [done, withdrawn]))
 }
 
 impl Log {
@@ -76,7 +81,7 @@ impl Log {
         let path = out.join(FILE);
         let old = fs::read(&path).unwrap_or_default();
         let old = whole_lines(&old);
-        let mut done = Submissions::new();
+        let mut records = Default::default();
         if !old.is_empty() {
             if !resume {
                 bail!(
@@ -94,7 +99,7 @@ impl Log {
                     path.display()
                 );
             }
-            done = before;
+            records = before;
         }
         let mut file = OpenOptions::new()
             .create(true)
@@ -104,7 +109,8 @@ impl Log {
             .with_context(|| format!("cannot write `{}`", path.display()))?;
         file.set_len(old.len() as u64)?;
         file.seek(SeekFrom::End(0))?;
-        let mut log = Self { file, done };
+        let [done, withdrawn] = records;
+        let mut log = Self { file, done, withdrawn };
         if old.is_empty() {
             log.line(grading)?;
         }
@@ -116,14 +122,20 @@ impl Log {
         self.done.get(name)
     }
 
+    /// Returns it even if the submission was withdrawn.
+    pub(crate) fn latest(&self, name: &str) -> Option<&Graded> {
+        self.get(name).or_else(|| self.withdrawn.get(name))
+    }
+
     pub(crate) fn all(&self) -> impl Iterator<Item = &Graded> {
         self.done.values()
     }
 
     /// Takes some submissions out of the class, and returns their names. Their grades stay in the file.
     pub(crate) fn withdraw(&mut self, is_gone: impl Fn(&Graded) -> bool) -> Result<Vec<String>> {
-        let names: Vec<String> =
-            self.done.extract_if(.., |_, graded| is_gone(graded)).map(|(name, _)| name).collect();
+        let gone = Submissions::from_iter(self.done.extract_if(.., |_, graded| is_gone(graded)));
+        let names = Vec::from_iter(gone.keys().cloned());
+        self.withdrawn.extend(gone);
         for name in &names {
             self.line(&Graded { record: WITHDRAWN.to_owned(), ..Graded::new(name, String::new()) })?;
         }

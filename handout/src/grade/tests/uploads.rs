@@ -4,6 +4,7 @@ use std::fs;
 
 use super::folder::{CANVAS, Folder, LATE, WORKSHEET, download};
 use super::sources::award;
+use crate::grade::merge;
 
 const FLAT: &str = "[late]\npercent = 10\n";
 const BY_PLATFORM: &str = "[late]\nby_platform = true\n";
@@ -103,7 +104,7 @@ fn an_upload_keeps_the_time_that_staff_gave_it() {
 
     out.marks = submitted(15);
     out.grade(&[("a_LATE_1_7_a.zip", 40)]);
-    out.paste().gives("24", "");
+    out.paste().gives("24?", "has changed since its `[[submitted]]`");
 }
 
 #[test]
@@ -125,8 +126,9 @@ fn a_mailed_file_is_a_version_too() {
 
     let punctual = out.marks.clone();
     out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00\n";
-    out.mark().gives("30?", "earlier work earns more and counts");
-    out.regrade().grade(&[(PUNCTUAL, 30)]).gives("31?", "earlier work earns more and counts");
+    out.mark();
+    out.paste().gives("28?", "an earlier one earned more: 30 against 28");
+    out.regrade().grade(&[(PUNCTUAL, 30)]).gives("28.8?", "an earlier one earned more: 31 against 28.8");
 
     out.marks = punctual;
     out.mark();
@@ -200,6 +202,41 @@ fn a_total_that_the_platform_lowers_is_flagged() {
 }
 
 #[test]
+fn a_total_for_earlier_work_is_flagged_once_that_earns_more() {
+    let mut old = twice(BY_PLATFORM, 30, 20);
+    old.uncomment().gives("30", "");
+
+    let mut fixed = old.regrade();
+    fixed.grade(&[(LATE_UPLOAD, 20)]);
+    fixed.paste().gives("30?", "now earns 31 test points");
+}
+
+#[test]
+fn the_platform_may_deduct_from_a_grade_that_was_imported_before_the_upload() {
+    for (late, after_import, flag) in [(40, "36", ""), (20, "16", "?")] {
+        let mut out = Folder::new(export(""), BY_PLATFORM);
+        out.grade(&[(PUNCTUAL, 30)]);
+        out.roster = export("30");
+        out.mark();
+        out.grade(&[(LATE_UPLOAD, late)]);
+
+        out.roster = export("26");
+        out.mark().gives(&format!("{late}?"), "may be worth more");
+        out.roster = export(after_import);
+        out.mark().gives(&format!("{late}{flag}"), if flag.is_empty() { "" } else { "may be worth more" });
+    }
+}
+
+#[test]
+fn no_offered_line_gives_a_new_upload_the_time_of_the_old_one() {
+    let mut out =
+        Folder::new(export(""), format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-11T12:00:00\n"));
+    out.grade(&[(LATE_UPLOAD, 30)]).gives("27", "");
+    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
+    out.paste().gives("36?", "has changed since its `[[submitted]]`");
+}
+
+#[test]
 fn teammates_whom_the_platform_treats_differently_are_flagged() {
     let export =
         |own: &str, other: &str| format!("{CANVAS},team,Lab (7)\nA,1,a,X,t,{own}\nB,2,b,X,t,{other}");
@@ -218,7 +255,7 @@ fn no_offered_line_accepts_a_teammates_worse_upload() {
     let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,t\nB,2,b,X,t"), FLAT);
     out.grade(&[(PUNCTUAL, 40), ("b_LATE_2_6_a.zip", 30)]);
     out.paste().gives("27? 27?", "earns less");
-    out.accept().gives("27 27", "");
+    out.uncomment().gives("40 40 ", "");
 }
 
 #[test]
@@ -272,4 +309,85 @@ fn a_student_takes_no_work_to_another_group() {
     out.roster = roster("blue");
     out.grade(&[("red_2_5_a.zip", 40), ("blue_LATE_1_6_a.zip", 20)]);
     assert_eq!(out.last_column("gradebook.csv"), ["18", "40"]);
+}
+
+#[test]
+fn nor_to_one_that_replaces_their_group_in_the_download() {
+    let roster = |team: &str| format!("{CANVAS},team\nA,1,a,X,{team}\nB,2,b,X,blue");
+    let mut out = Folder::new(roster("red"), FLAT);
+    out.grade(&[("red_1_5_a.zip", 40)]);
+
+    out.roster = roster("blue");
+    out.grade(&[("blue_LATE_1_6_a.zip", 20)]);
+    assert_eq!(out.last_column("gradebook.csv"), ["18", "18"]);
+}
+
+#[test]
+fn a_teammate_may_change_their_name() {
+    let roster = |name: &str| format!("{CANVAS},team\n{name},1,a,X,t\nB,2,b,X,t");
+    let mut out = Folder::new(roster("Ada"), FLAT);
+    out.grade(&[("ada_1_5_a.zip", 40)]);
+
+    out.roster = roster("Adele");
+    out.grade(&[("adele_LATE_1_6_a.zip", 20)]).gives("40 40", "");
+}
+
+#[test]
+fn so_may_a_student_whose_class_is_graded_in_shards() {
+    for name in ["adele", "adela", "addy"] {
+        let mut class = Folder::new(export(""), FLAT);
+        let mut shards =
+            ["--shard=1/2", "--shard=2/2"].map(|shard| Folder::new(export(""), FLAT).with(shard));
+        for upload in [("ada_1_5_a.zip", 40), (&*format!("{name}_LATE_1_6_a.zip"), 20)] {
+            let folders = shards.each_mut().map(|shard| shard.grade(&[upload]).path().to_owned());
+            merge(&folders, class.path(), true, &Default::default()).unwrap();
+            class.mark().gives("40", "");
+        }
+    }
+}
+
+#[test]
+fn a_download_that_lacks_a_student_costs_no_earlier_upload() {
+    let mut out = Folder::new(format!("{}\nB,2,b,X,", export("")), FLAT);
+    let all = download(&[(PUNCTUAL, 40), ("b_2_4_a.zip", 10)]);
+    out.grade_path(all.path());
+
+    fs::remove_file(all.path().join(PUNCTUAL)).unwrap();
+    out.grade_path(all.path()).gives("0? 10", "no longer among the submissions");
+    out.grade(&[(LATE_UPLOAD, 20)]).gives("40 10", "");
+}
+
+#[test]
+fn the_platforms_penalty_stays_if_the_earlier_upload_was_late_too() {
+    let mut out = Folder::new(export(""), BY_PLATFORM);
+    out.grade(&[(LATE_UPLOAD, 40)]);
+    out.grade(&[("a_LATE_1_7_a.zip", 20)]).gives("20?", "an earlier late one earned 40");
+    assert!(out.attention[0].answer.contains("to that of the earlier upload"));
+}
+
+#[test]
+fn the_time_of_a_late_upload_is_not_given_to_the_one_before() {
+    let mut out = Folder::new("id\na", LATE);
+    out.grade(&[("a.zip", 40)]);
+    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00\n";
+    out.grade(&[("a.zip", 20)]).gives("16?", "40 against 16, if that was punctual");
+}
+
+#[test]
+fn a_late_mail_does_not_hide_the_upload_that_it_replaced() {
+    let mut out = Folder::new(export(""), LATE);
+    out.grade(&[(PUNCTUAL, 30)]);
+    out.again("a", Some(40)).unwrap();
+    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-13T12:00:00\n";
+    out.mark();
+    out.grade(&[(LATE_UPLOAD, 40)]).gives("28?", "an earlier one earned more: 30 against 28");
+}
+
+#[test]
+fn a_time_that_was_stated_for_a_replaced_upload_stays_its_own() {
+    let mut out =
+        Folder::new(export(""), format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-13T12:00:00\n"));
+    out.grade(&[(LATE_UPLOAD, 40)]);
+    out.again("a", Some(39)).unwrap();
+    out.paste().gives("27.3", "");
 }

@@ -37,17 +37,14 @@ impl Slot {
 }
 
 fn programs_in(slot: &Path) -> Result<BTreeSet<PathBuf>> {
-    if slot.join(PROGRAMS).exists() {
-        return stored::read(&slot.join(PROGRAMS), 1);
-    }
+    let list = slot.join(PROGRAMS);
+    let mut all: BTreeSet<PathBuf> = if list.exists() { stored::read(&list, 1)? } else { BTreeSet::new() };
 
-    // Earlier releases recorded nothing. Their cargo put the programs here, as the only files without an ending.
+    // Earlier releases recorded nothing, nor does a run that is killed. Their programs are here, as the only files without an ending.
     let folder = Path::new("target/debug/deps");
     let entries = fs::read_dir(slot.join(folder)).into_iter().flatten().flatten();
-    Ok(entries
-        .map(|entry| folder.join(entry.file_name()))
-        .filter(|path| path.extension().is_none())
-        .collect())
+    all.extend(entries.map(|entry| folder.join(entry.file_name())).filter(|path| path.extension().is_none()));
+    Ok(all)
 }
 
 fn forget(slot: &Path, packages: &[String]) -> Result<()> {
