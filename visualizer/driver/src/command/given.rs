@@ -5,8 +5,8 @@ use std::ffi::OsString;
 use child::Process;
 use child::job::Job;
 use explainer::Found;
-use framework::testing::Lab;
-use search::{Report, Results, Search, Settings, Start, Strategy, Syntax};
+use framework::testing::{Lab, Predicate, View};
+use search::{Report, Results, Search, Settings, Start, State, Strategy, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::titles::Names;
@@ -53,7 +53,13 @@ impl Prepared {
         query.strategy = Strategy::Auto;
         query.guidance = query.guidance.without_healing();
 
-        let report = query.run(&self.job.setup.scenario.system).map_err(|error| error.to_string())?;
+        let system = &self.job.setup.scenario.system;
+        let start = State::supervised(system, query.settings.supervision);
+        if start.is_ok_and(|start| is_initializing(&start.view())) {
+            query.assumptions.extend(query.settings.prunes.iter().map(not_before_start));
+        }
+
+        let report = query.run(system).map_err(|error| error.to_string())?;
         let code = conclusion_code(&report);
         Ok((report, code))
     }
@@ -100,4 +106,17 @@ impl Start for Searched {
     fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
         self.0.clone()
     }
+}
+
+fn is_initializing(view: &View<'_>) -> bool {
+    view.addresses().any(|node| view.is_initializing(node))
+}
+
+/// Returns the assumption that no bound is passed while an `init` waits for a choice.
+///
+/// The engine prunes nothing until then, so the other nodes could run on forever. This loses no execution: a choice commutes with the
+/// steps of other nodes, and so can come first.
+fn not_before_start(bound: &Predicate) -> Predicate {
+    let waits = Predicate::holds("an `init` waits for a choice", is_initializing);
+    bound.and(&waits).not()
 }

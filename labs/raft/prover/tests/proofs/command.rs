@@ -146,6 +146,9 @@ fn searched() {
         );
     }
 
+    let run = Run::of(&[(DESIGN, "chooses-timeout")], "--part 2 --servers 2 --links fifo --max-term 1");
+    assert!(run.code == 0 && run.text.contains("by an exhaustive search"), "{run:?}");
+
     let run = Run::of(&[(DESIGN, "quiet+ReadsLocally")], "--part 3 --read-index --max-term 1");
     assert!(run.code == 10 && run.text.starts_with("violated "), "{run:?}");
 
