@@ -9,13 +9,13 @@
 mod commit;
 #[path = "../../examples/disks/disk.rs"]
 mod disk;
-#[path = "../../examples/disks/model.rs"]
+#[path = "../../tests/slow_raft/model.rs"]
 mod model;
 #[path = "../../examples/protocols/paxos.rs"]
 mod paxos;
 #[path = "../../examples/protocols/register.rs"]
 mod register;
-#[path = "../../examples/disks/server.rs"]
+#[path = "../../tests/slow_raft/server.rs"]
 mod server;
 #[path = "../../examples/protocols/termination.rs"]
 mod termination;

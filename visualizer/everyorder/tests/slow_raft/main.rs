@@ -1,7 +1,6 @@
-//! A replicated log on a slow disk, with six classic mistakes; see `docs/disks.md`.
-//!
-//! `cargo run --example disks` shows the counterexamples, and `cargo test --example disks` checks every verdict.
+//! A small Raft on the slow disk of the example `disks`, with six classic mistakes that need long executions.
 
+#[path = "../../examples/disks/disk.rs"]
 mod disk;
 mod model;
 mod server;
@@ -38,13 +37,6 @@ impl Case {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the example shows its results")]
-fn main() {
-    for case in CASES {
-        println!("# {:?} violates `{}`\n\n{}\n", case.mistake, case.violates, case.check(Syncs::Later).run());
-    }
-}
-
 #[test]
 fn the_correct_log_is_exhausted() {
     let states = |syncs, terms| {
@@ -52,7 +44,6 @@ fn the_correct_log_is_exhausted() {
         assert!(report.is_ok(), "{report}");
         report.results.stats.states
     };
-    // The manual has these numbers.
     assert_eq!([states(Syncs::AtOnce, 1), states(Syncs::AtOnce, 2)], [1_418, 110_625]);
     assert_eq!([states(Syncs::Later, 1), states(Syncs::Later, 2)], [9_912, 1_398_294]);
     check(None, Syncs::Later, 1).crashes(2).assert_ok();
