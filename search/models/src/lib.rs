@@ -36,6 +36,8 @@ use framework::{Address, Node};
 
 pub mod adversarial;
 pub mod paxos;
+#[doc(hidden)]
+pub mod quorum;
 // BEGIN INSTRUCTOR ONLY
 pub mod raft;
 // END INSTRUCTOR ONLY

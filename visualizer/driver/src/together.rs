@@ -40,7 +40,9 @@ impl Together {
 
         let hosts = request.hosts.as_deref().unwrap_or_default();
         let this = env::current_exe().map_err(|error| error.to_string())?;
-        let connector = this.with_file_name(CONNECTOR);
+        // An example is built into a folder below the programs.
+        let folder = this.ancestors().skip(1).find(|folder| !folder.ends_with("examples"));
+        let connector = folder.unwrap_or(&this).join(CONNECTOR);
         let (ours, theirs) = sockets::to_stdin().map_err(|error| error.to_string())?;
         let mut command = Command::new(&connector);
         command.arg(request.processes.to_string()).arg(hosts).arg(&this).arg(JOIN);

@@ -19,7 +19,9 @@ pub(crate) fn is_asked(args: &[OsString]) -> bool {
 
 /// Prints the help of a driver's command, which is the first argument.
 pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    if let Err(error) = Workspace::find(&console.here).and_then(|workspace| workspace.check(lab)) {
+    if !launch::is_example(lab, console)
+        && let Err(error) = Workspace::find(&console.here).and_then(|workspace| workspace.check(lab))
+    {
         console.error(error);
         return ExitCode::Usage;
     }

@@ -27,6 +27,14 @@ const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.search.opt-leve
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
 
+/// The manual's example. Commands take it in the place of a lab, unless a lab has its name.
+const EXAMPLE: &str = "quorum";
+
+/// Returns whether a name means the manual's example.
+pub(crate) fn is_example(name: &str, console: &Console<'_>) -> bool {
+    name == EXAMPLE && Workspace::find(&console.here).is_ok_and(|workspace| workspace.check(name).is_err())
+}
+
 /// Whether the user has named a driver, so that none is built.
 pub(crate) fn is_driver_given() -> bool {
     env::var_os(DRIVER).is_some()
@@ -51,11 +59,18 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
     if let Some(driver) = env::var_os(DRIVER) {
         return Ok(driver.into());
     }
-    let found = Workspace::find(&console.here).and_then(|workspace| workspace.check(lab).map(|()| workspace));
+
+    let is_example = is_example(lab, console);
+    let found = Workspace::find(&console.here).and_then(|workspace| {
+        if is_example { Ok(workspace) } else { workspace.check(lab).map(|()| workspace) }
+    });
     let workspace = found.map_err(|error| {
         console.error(error);
         ExitCode::Usage
     })?;
+    if is_example {
+        return build(&workspace, Program::Example, console);
+    }
     program_of_lab(&workspace, lab, "driver", otherwise, console)
 }
 
@@ -182,6 +197,8 @@ pub(crate) enum Program<'a> {
     Binary(&'a str),
     /// The driver of the demo.
     Demo,
+    /// The driver of the manual's example.
+    Example,
     /// A driver, a prover or a benchmark.
     OfLab(&'a LabProgram),
     /// A binary that is compiled only when it is wanted, in a package of the same name.
@@ -223,6 +240,7 @@ pub(crate) fn build(
     let (kind, folder, name, profile) = match program {
         Program::Binary(name) => ("--bin", "", name, PROFILE),
         Program::Demo => ("--example", "examples", "demo", demo_profile(console)),
+        Program::Example => ("--example", "examples", "quorum-driver", PROFILE),
         Program::OfLab(program) => {
             ("--bin", "", &*program.name, if program.release { RELEASE } else { PROFILE })
         }
