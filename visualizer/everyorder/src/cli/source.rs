@@ -42,10 +42,8 @@ impl Source {
 
     /// The registry that this further key names, or crates.io without one.
     fn published(key: &str) -> Self {
-        // No published crate has the version of the project's own workspace.
-        let version = if own_prefix().is_empty() { "*" } else { env!("CARGO_PKG_VERSION") };
         Self {
-            keys: format!("version = \"{version}\"{key}"),
+            keys: format!("version = \"{}\"{key}", env!("PUBLIC_VERSION")),
             patch: String::new(),
             prefix: Some(PACKAGE_PREFIX),
         }

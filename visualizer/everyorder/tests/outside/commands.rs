@@ -77,21 +77,25 @@ fn a_project_names_the_registry_that_was_asked_for_or_installed_from() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let manifest = |name: &str| fs::read_to_string(dir.path().join(name).join("Cargo.toml")).unwrap();
     run(&dir, "everyorder new asked --registry ours", 0);
-    assert!(manifest("asked").contains(r#"everyorder = { version = "*", registry = "ours" }"#));
+    let version = format!("version = \"{}\"", include_str!("../../../../handout/VERSION").trim());
+    assert!(manifest("asked").contains(&format!(r#"everyorder = {{ {version}, registry = "ours" }}"#)));
 
     let program = dir.path().join("bin").join(format!("everyorder{}", std::env::consts::EXE_SUFFIX));
     fs::create_dir(dir.path().join("bin")).unwrap();
     // A copy may still be open for writing in a process that another test has forked, and could not be run then.
     fs::hard_link(env!("CARGO_BIN_EXE_everyorder"), &program).unwrap();
     for (name, origin, keys) in [
-        ("public", "registry+https://github.com/rust-lang/crates.io-index", r#""*" }"#),
-        ("private", "sparse+https://a.invalid/", r#""*", registry-index = "sparse+https://a.invalid/" }"#),
+        ("public", "registry+https://github.com/rust-lang/crates.io-index", " }"),
+        ("private", "sparse+https://a.invalid/", r#", registry-index = "sparse+https://a.invalid/" }"#),
     ] {
         let list = format!("[v1]\n\"everyorder 2026.7.0 ({origin})\" = [\"everyorder\"]\n");
         fs::write(dir.path().join(".crates.toml"), list).unwrap();
         std::process::Command::new(&program).args(["new", name]).current_dir(&dir).output().unwrap();
         let manifest = manifest(name);
-        assert!(manifest.contains(keys) && manifest.contains("everyorder-search"), "{manifest}");
+        assert!(
+            manifest.contains(&format!("{version}{keys}")) && manifest.contains("everyorder-search"),
+            "{manifest}"
+        );
     }
 }
 
