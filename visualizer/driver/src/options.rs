@@ -311,7 +311,7 @@ fn with_system_options(command: Command) -> Command {
         .arg(system(valued("clients", "N")).value_parser(value_parser!(u16)).help("Number of clients"))
         .arg(
             system(valued("workload", "COMMANDS"))
-                .help("The commands of each client, in the lab's notation, such as `PUT:k:v,GET:k`"),
+                .help("The commands of each client, such as `PUT:k:v,GET:k`"),
         )
         .arg(
             system(valued("seed", "N"))

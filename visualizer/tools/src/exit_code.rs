@@ -116,7 +116,7 @@ impl ExitCode {
             Self::Stuck => "--stuck or --livelock found a deadlock",
             Self::CannotFinish => "--can-finish found a state from which a goal is unreachable",
             Self::GoalNotFound => "no visited state satisfies a goal",
-            Self::HandlerPanicked => "a handler, or the set-up of the lab, panicked",
+            Self::HandlerPanicked => "a handler, or the set-up of the system, panicked",
             Self::HandlerHung => "a handler hung",
             Self::PredicatePanicked => "a property's own code panicked, or killed the process",
             Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
@@ -127,10 +127,10 @@ impl ExitCode {
             Self::Canceled => "inconclusive: canceled",
             Self::Nondeterministic => "a handler is not deterministic",
             Self::Usage => "the command line is invalid",
-            Self::DoesNotCompile => "the lab does not compile",
+            Self::DoesNotCompile => "the code does not compile",
             Self::BadFile => "a file cannot be read, or is not a trace",
             Self::NotRunning => "a cluster, a node or a search process is down or does not answer",
-            Self::Internal => "internal error, or the lab's driver died",
+            Self::Internal => "internal error, or the driver died",
         }
     }
 
