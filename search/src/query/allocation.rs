@@ -6,6 +6,9 @@
 //!
 //! Once no new system can be drawn, the rest of the budget goes to those that are not exhausted. They alternate between walks and
 //! breadth-first searches, each of which is four times as large as the one before.
+//!
+//! Graded tests differ in three ways. They always search all the systems that cover the pairs of options, they use no reduction, and they
+//! search a system breadth-first only once walks find nothing new in it.
 
 use std::collections::VecDeque;
 

@@ -4,6 +4,10 @@
 //! unbounded links, and a real counterexample. But the absence of such a cycle means nothing if no run can be fair: the capacity may have
 //! brought the system to a halt. So a property is proved only if every state can reach a fair component within the capacity, and if no
 //! step waits for a link that never delivers again. If the property only asks that a goal is reached once, the later states do not matter.
+//!
+//! If that fails, a second graph makes room by dropping a message that the link holds twice. It has all runs within the capacity, and
+//! retries cannot halt it, so it can prove a property of all runs. It cannot refute one, or prove that a goal stays reachable. Nor does it
+//! count if no fair run fits without a drop, or if a drop leads to a new combination of node states: that copy was then more than a retry.
 
 use ahash::AHashSet;
 

@@ -8,6 +8,9 @@
 //! is owed already or can be discharged in turn. This loses no counterexample, since a run with fewer debts can take the same steps as
 //! duplicates, and is no less fair. It invents none, since discharging stands for real deliveries. Two shortcuts would be wrong:
 //! dropping the replies of such a delivery, and discharging an exchange that never ends.
+//!
+//! A discharged message might have led to the goal by arriving later. So each trap is confirmed by a search that keeps all debts. More debts
+//! only add ways to the goal, so that search keeps the greatest sets for each state, and a graph without a trap needs none.
 
 use std::rc::Rc;
 

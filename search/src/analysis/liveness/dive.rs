@@ -3,6 +3,9 @@
 //! A breadth-first search of such a graph ends before any run has settled. A *dive* takes random steps, and then fair rounds until its
 //! states repeat. It judges nothing: the graph of all dives' states is judged like any other that a limit has cut, so a counterexample
 //! is a real one, however the states were chosen.
+//!
+//! The judge is sound on any part of the graph, since an edge to an unexpanded state still demands its turn. Healing runs could not take the
+//! place of dives: they drop more messages than `lose` allows, skip actions, and judge by a deadline.
 
 use ahash::{AHashMap, AHashSet};
 use framework::order;

@@ -2,6 +2,9 @@
 //!
 //! A capacity only leaves executions out. A step that waits has not happened yet, and a message that a full link loses is one that never
 //! arrives. So every path within the capacity is a path of the system.
+//!
+//! A full lossy link loses one message, and the search tries each. That covers every execution that fits by losing messages earlier, since
+//! a loss can be put off until the room is needed.
 
 use std::collections::BTreeSet;
 

@@ -3,6 +3,10 @@
 //! A lazy client *pauses* before each command. If it can do nothing in a pause, each lazy execution becomes one of this search by moving
 //! every invocation to the start of its pause, and losing the messages that arrive in it. The other nodes take the same steps. So does the
 //! monitor, which [sees an invocation](observe) only when one of its messages arrives, provided that no other message looks like those.
+//!
+//! So in each pause the client must have no timer or action, and ignore every message that could arrive, and the step into it must send
+//! nothing. On links that consume messages, those are the ones that the search has delivered just after the next invocation; on other
+//! links, or if a choice is open then, all known ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

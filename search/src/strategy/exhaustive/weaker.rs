@@ -3,6 +3,10 @@
 //! Weaker links allow every execution of the real ones, so a search that exhausts them without a finding covers the real links too. Any
 //! other end says nothing, and is dropped. They have at least as many tuples, but often far fewer networks for each, since they forget
 //! order and numbers. So each kind is tried once the search on the next stronger one has many states for each tuple.
+//!
+//! The coverage must be that of the real links: an invariant that applies only after a lost message is vacuous on reliable ones. The proof
+//! has seen at least what can really happen, and the real search at most that. So the real search continues until both agree. If it is
+//! exhausted first, it becomes the result. If it gives up, the report takes credit only for what really happened.
 
 use std::time::Instant;
 

@@ -4,6 +4,10 @@
 //! local state only if they also change the variables in the same way, and a message is dead only if it changes none. That has to hold
 //! for the values that the variables have in the visited tuples with this local state. Other values do not matter: most folds, such as
 //! "add the node's decision to a set", change nothing once they have seen the step that led to the local state.
+//!
+//! Likewise, a step is saturated only if it leaves the variables of its very tuple unchanged. A panic of a fold counts as a change. A new
+//! pair of local state and value can split a class, just as a new step can. When nothing splits any more, the classes are right in every
+//! visited tuple, and by induction every reachable tuple is visited.
 
 use std::collections::{BTreeMap, BTreeSet};
 

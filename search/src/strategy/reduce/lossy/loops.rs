@@ -5,6 +5,8 @@
 //! lose what is not wanted, any sequence of its messages can be in flight.
 //!
 //! This only enlarges networks, so no proof depends on it. It uses effects and never classes, so a trace can repeat it after a refinement.
+//!
+//! Long loops, and loops through two nodes, are not found, so some searches stay infinite.
 
 use std::collections::VecDeque;
 
