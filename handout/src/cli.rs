@@ -346,7 +346,7 @@ struct NewLab {
 
 /// Write the public checker: the library `everyorder` as a workspace without the course
 ///
-/// It is searched for solutions first. Nothing is published; `cargo publish --workspace` in the folder would do that.
+/// It is searched for solutions first. Nothing is published; see "The public checker" in docs/handouts.md.
 #[derive(Debug, Args)]
 struct Checker {
     /// The repository [default: the one this program was built in]
@@ -358,6 +358,9 @@ struct Checker {
     /// The version of the crates [default: from handout/VERSION, where 2026.7 gives 2026.7.0]
     #[arg(long, value_name = "VERSION")]
     crate_version: Option<Version>,
+    /// The private registry to publish in, by its name in cargo's configuration
+    #[arg(long, value_name = "NAME")]
+    registry: Option<String>,
 }
 
 /// Pack an autograder for Gradescope
@@ -465,7 +468,7 @@ pub(crate) fn main() -> ExitCode {
         Command::Checker(command) => {
             let source = source(command.source.as_ref());
             let out = command.out.unwrap_or_else(|| source.join("target/checker"));
-            checker::run(&source, &out, command.crate_version)
+            checker::run(&source, &out, command.crate_version, command.registry.as_deref())
         }
         Command::Gradescope(command) => gradescope::run(&gradescope::Options {
             source: command.selected.source(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail};
 use cargo_metadata::semver::Version;
-use toml_edit::{Array, DocumentMut, Item, TableLike, value};
+use toml_edit::{Array, DocumentMut, InlineTable, Item, TableLike, value};
 
 use crate::manifest;
 use crate::tree::Tree;
@@ -14,9 +14,6 @@ const LIBRARY: &str = "visualizer/everyorder";
 
 /// The one inner crate whose README the manual refers to.
 const DEPLOY: &str = "framework/deploy";
-
-/// An example of the library that outlines the solution of a lab.
-const SMALL_RAFT: &str = "examples/disks/";
 
 /// The prefix of all other packages, since names such as `search` belong to others in a registry. Their libraries keep their names.
 pub(super) const PREFIX: &str = "everyorder-";
@@ -65,10 +62,6 @@ impl Crates {
         let Some(folder) = owner else { return false };
 
         let inside = &path[folder.len() + 1..];
-        if folder == LIBRARY && inside.starts_with(SMALL_RAFT) {
-            return false;
-        }
-
         match inside.split('/').next() {
             Some("README.md") if folder == DEPLOY => true,
             // Those of the other inner crates are about the course.
@@ -103,6 +96,29 @@ impl Crates {
 
         let root = self.root_manifest(manifest::parse(tree, "Cargo.toml")?, version);
         tree.add_text("Cargo.toml", root);
+        Ok(())
+    }
+
+    /// Makes the crates take each other from a private registry, and keeps them from being published anywhere else.
+    pub(super) fn name_registry(&self, tree: &mut Tree, registry: &str) -> Result<()> {
+        let name = |dependency: &mut Item| {
+            if dependency.get("path").is_some() {
+                dependency["registry"] = value(registry);
+                dependency.as_inline_table_mut().into_iter().for_each(InlineTable::fmt);
+            }
+        };
+
+        for folder in self.names.keys() {
+            let path = format!("{folder}/Cargo.toml");
+            let mut manifest = manifest::parse(tree, &path)?;
+            manifest["package"]["publish"] = value(Array::from_iter([registry]));
+            dependencies(&mut manifest).into_iter().for_each(|(_, dependency)| name(dependency));
+            tree.add_text(&path, manifest.to_string());
+        }
+
+        let mut root = manifest::parse(tree, "Cargo.toml")?;
+        entries(&mut root["workspace"]["dependencies"]).for_each(|(_, dependency)| name(dependency));
+        tree.add_text("Cargo.toml", root.to_string());
         Ok(())
     }
 

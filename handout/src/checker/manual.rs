@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
 
-use super::commands;
 use super::crates::{Crates, PREFIX};
+use super::wording::{self, is_marker_of_instructors};
 use crate::manifest::normal;
 use crate::pages;
 use crate::tree::Tree;
@@ -18,7 +18,7 @@ const CARGO_DOC: &str = "`cargo doc --open -p ";
 /// The parts of the book, with their pages in `docs/`.
 const CONTENTS: [(&str, &[&str]); 4] = [
     ("Start", &["install", "model-checking", "model", "tutorial", "library", "failures", "viewer"]),
-    ("Your protocol", &["clients", "async-tutorial", "foreign"]),
+    ("Your protocol", &["clients", "async-tutorial", "foreign", "disks"]),
     (
         "Going further",
         &[
@@ -52,12 +52,13 @@ const CONTENTS: [(&str, &[&str]); 4] = [
 ];
 
 /// The pages whose text for instructors is not secret: handouts omit it only because they lack the library.
-const RELEASED: [&str; 13] = [
+const RELEASED: [&str; 14] = [
     "adapter-reference",
     "async-tutorial",
     "clients",
     "clocks",
     "commands",
+    "disks",
     "faults",
     "foreign",
     "guided-search",
@@ -89,8 +90,7 @@ pub(super) fn add(tree: &mut Tree, source: &Tree, crates: &Crates) -> Result<()>
             let is_kept = |line: &&str| !(RELEASED.contains(page) && is_marker_of_instructors(line));
             let text: String =
                 text.split_inclusive('\n').filter(is_kept).map(|line| with_prefix(line, crates)).collect();
-            let text =
-                if *page == "commands" { commands::of_checker(&text)? } else { commands::renamed(text) };
+            let text = wording::of_checker(&text);
 
             let title = text.lines().find_map(|line| line.strip_prefix("# "));
             let title = title.with_context(|| format!("`{path}` has no title"))?;
@@ -106,13 +106,6 @@ pub(super) fn add(tree: &mut Tree, source: &Tree, crates: &Crates) -> Result<()>
     tree.add_text("docs/SUMMARY.md", summary);
     tree.add_text("docs/book.toml", source.text("docs/book.toml")?);
     Ok(())
-}
-
-fn is_marker_of_instructors(line: &str) -> bool {
-    matches!(
-        line.trim(),
-        "<!-- INSTRUCTOR ONLY -->" | "<!-- BEGIN INSTRUCTOR ONLY -->" | "<!-- END INSTRUCTOR ONLY -->"
-    )
 }
 
 /// Renames the crate in a line of a profile, or in `cargo doc`. With the repository's name, a profile leaves the engine unoptimized.

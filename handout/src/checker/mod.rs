@@ -1,16 +1,17 @@
 //! Makes the public checker: `everyorder` and the crates that it needs, as a workspace without the course.
 
-mod commands;
 mod crates;
 mod folder;
 mod manual;
 #[cfg(test)]
 mod tests;
+mod wording;
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use cargo_metadata::semver::Version;
+use toml_edit::{Array, Item, Table};
 
 use crate::check::leaks;
 use crate::console::{count, note, say};
@@ -31,15 +32,30 @@ const ROOT: [&str; 8] = [
     "rustfmt.toml",
 ];
 
+const VIEWER: &str = "visualizer/Cargo.toml";
+
 /// The settings of cargo.
 const CONFIG: &str = ".cargo/config.toml";
 
+/// Where and as what the crates will be published.
+#[derive(Clone, Copy)]
+struct Release<'a> {
+    version: &'a Version,
+    /// A private registry, by its name in cargo's configuration.
+    registry: Option<&'a str>,
+}
+
 /// Writes the checker of a repository to a folder; false, with nothing written, if it would leak a secret.
-pub(crate) fn run(root: &Path, out: &Path, version: Option<Version>) -> Result<bool> {
+pub(crate) fn run(root: &Path, out: &Path, version: Option<Version>, registry: Option<&str>) -> Result<bool> {
+    let is_name =
+        |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
+    ensure!(registry.is_none_or(is_name), "`--registry` takes a name from cargo's configuration, not a URL");
+    let registry = registry.filter(|name| *name != "crates-io");
+
     let root = root.canonicalize().with_context(|| format!("no `{}`", root.display()))?;
     let source = generate::read_source(&root)?;
     let version = version.map_or_else(|| version_of(source.text("handout/VERSION")?.trim()), Ok)?;
-    let tree = build(&source, &version)?;
+    let tree = build(&source, Release { version: &version, registry })?;
 
     let found = leaks::find(&tree, &source, &manual::released_lines(&tree), &root.to_string_lossy());
     if !found.is_empty() {
@@ -66,7 +82,8 @@ fn version_of(handout: &str) -> Result<Version> {
     })
 }
 
-fn build(source: &Tree, version: &Version) -> Result<Tree> {
+fn build(source: &Tree, release: Release<'_>) -> Result<Tree> {
+    let source = &without_student_commands(source)?;
     let crates = Crates::read(source)?;
     let mut tree = Tree::default();
     for (path, file) in &source.0 {
@@ -83,14 +100,45 @@ fn build(source: &Tree, version: &Version) -> Result<Tree> {
     manual::remove_dead_links(&mut tree, source)?;
 
     manifest::edit(&mut tree)?;
-    crates.make_public(&mut tree, version)?;
+    crates.make_public(&mut tree, release.version)?;
     lock::trim(&mut tree)?;
+    if let Some(registry) = release.registry {
+        crates.name_registry(&mut tree, registry)?;
+    }
 
     // The aliases start the course's programs.
     let mut config = manifest::parse(&tree, CONFIG)?;
     config.remove("alias");
     tree.add_text(CONFIG, config.to_string().trim_start());
     tree.add_text(".gitignore", "/target\n");
+    Ok(tree)
+}
+
+/// Returns the repository without the viewer's commands for students, such as `submit`. Their feature stays, and has no effect.
+fn without_student_commands(source: &Tree) -> Result<Tree> {
+    let mut tree = source.clone();
+    tree.0.retain(|path, _| !path.starts_with("visualizer/src/student/"));
+
+    for path in ["visualizer/src/lib.rs", "visualizer/src/command.rs"] {
+        let mut lines = source.text(path)?.split_inclusive('\n');
+        let mut text = String::new();
+        while let Some(line) = lines.next() {
+            // Each item behind the feature has one line.
+            if line.trim() == r#"#[cfg(feature = "student")]"# {
+                lines.next();
+            } else {
+                text.push_str(line);
+            }
+        }
+        tree.add_text(path, text);
+    }
+
+    let mut viewer = manifest::parse(source, VIEWER)?;
+    let features = Table::from_iter(["default", "student"].map(|name| (name, Array::new())));
+    viewer["features"] = Item::Table(features);
+    let dependencies = viewer["dependencies"].as_table_mut().context("the viewer has no dependencies")?;
+    dependencies.retain(|_, dependency| dependency.get("optional").is_none());
+    tree.add_text(VIEWER, viewer.to_string());
     Ok(tree)
 }
 

@@ -9,7 +9,7 @@ fn repository() -> Tree {
 }
 
 fn checker(source: &Tree) -> Tree {
-    build(source, &Version::new(2031, 2, 0)).unwrap()
+    build(source, Release { version: &Version::new(2031, 2, 0), registry: None }).unwrap()
 }
 
 fn append(tree: &mut Tree, path: &str, text: &str) {
@@ -50,16 +50,17 @@ fn it_has_the_library_and_not_the_course() {
         "README.md",
         "search/LICENSE",
         "docs/tutorial.md",
+        "docs/disks.md",
         "framework/deploy/README.md",
         "visualizer/everyorder/examples/protocols/main.rs",
     ] {
         assert!(tree.0.contains_key(path), "{path}");
     }
     for start in [
-        "visualizer/everyorder/examples/disks/",
         "labs/",
         "tests/",
-        "handout/src/",
+        "handout/",
+        "visualizer/src/student/",
         "search/studies/",
         "search/models/src/raft",
         "docs/grading",
@@ -71,21 +72,39 @@ fn it_has_the_library_and_not_the_course() {
 }
 
 #[test]
-fn its_command_reference_has_the_commands_of_everyorder_only() {
+fn its_manual_does_not_speak_of_the_course() {
     let tree = checker(&repository());
-    let page = tree.text("docs/commands.md").unwrap();
-    let titles = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("## ")));
+    let words =
+        ["lab", "labs", "course", "graded", "grader", "handout", "pingpong", "student", "students", "suite"];
+    // A field of the JSON, and the values of an option.
+    let names = ["`lab`", "[default: lab] [possible values: lab, dslabs]"];
 
-    assert_eq!(titles[..4], ["Exit codes", "everyorder", "everyorder new", "cargo lab search"]);
-    assert!(titles.contains(&"cargo lab replay --run") && titles.contains(&"cargo lab serve"), "{titles:?}");
-    for command in ["cargo handout", "cargo lab submit", "cargo lab prove", "cargo lab up etcd"] {
-        assert!(!page.contains(command), "{command}");
-    }
-    for line in page.lines() {
-        if let Some(section) = line.strip_prefix("  As for `") {
-            assert!(titles.contains(&section.trim_end_matches("`:")), "{line}");
+    let mut found = Vec::new();
+    for path in tree.0.keys().filter(|path| path.starts_with("docs/") && path.ends_with(".md")) {
+        for line in tree.text(path).unwrap().lines() {
+            let text = names.iter().fold(line.to_owned(), |text, name| text.replace(name, ""));
+            if text.split(|c: char| !c.is_alphanumeric()).any(|word| words.contains(&word)) {
+                found.push(format!("{path}: {line}"));
+            }
         }
     }
+    assert!(found.is_empty(), "mark these lines as the course's, or reword them: {found:#?}");
+}
+
+#[test]
+fn a_private_registry_is_named_wherever_one_crate_needs_another() {
+    let tree =
+        build(&repository(), Release { version: &Version::new(2031, 2, 0), registry: Some("ours") }).unwrap();
+
+    let manifests = tree.0.keys().filter(|path| path.ends_with("Cargo.toml"));
+    let lines = Vec::from_iter(manifests.flat_map(|path| tree.text(path).unwrap().lines()));
+    let pinned = Vec::from_iter(lines.iter().filter(|line| line.contains("\"=2031.2.0\"")));
+    assert!(
+        pinned.len() > 20 && pinned.iter().all(|line| line.contains("registry = \"ours\"")),
+        "{pinned:#?}"
+    );
+    let restricted = lines.iter().filter(|line| **line == "publish = [\"ours\"]");
+    assert_eq!(restricted.count(), manifest::packages(&tree).unwrap().len());
 }
 
 #[test]
@@ -126,12 +145,12 @@ fn nothing_is_written_if_a_released_page_quotes_a_solution() {
     let mut source = repository();
     source.add_text("labs/raft/src/answer.rs", "// SOLUTION FILE\nlet answer = six * seven;\n");
     source.write(&root).unwrap();
-    assert!(run(&root, &out, None).unwrap());
+    assert!(run(&root, &out, None, None).unwrap());
 
     fs::remove_dir_all(&out).unwrap();
     append(&mut source, "docs/library.md", "let answer = six * seven;\n");
     source.write(&root).unwrap();
-    assert!(!run(&root, &out, None).unwrap());
+    assert!(!run(&root, &out, None, None).unwrap());
     assert!(!out.exists());
 }
 

@@ -10,9 +10,6 @@ mod model {}
 #[doc = include_str!("../../../docs/clocks.md")]
 mod clocks {}
 
-#[doc = include_str!("../../../docs/disks.md")]
-mod disks {}
-
 #[doc = include_str!("../../../docs/simulation.md")]
 mod simulation {}
 
@@ -30,9 +27,6 @@ mod liveness {}
 
 #[doc = include_str!("../../../docs/liveness-reference.md")]
 mod liveness_reference {}
-
-#[doc = include_str!("../../../docs/library-reference.md")]
-mod library_reference {}
 
 #[doc = include_str!("../../../docs/clients.md")]
 mod clients {}
