@@ -8,7 +8,7 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail};
 
 use crate::grade::intake::names::KnownNames;
-use crate::grade::intake::origin::Person;
+use crate::grade::intake::origin::Origin;
 use crate::grade::marks::{self, Marks};
 use crate::grade::options::Outcome;
 use crate::grade::report::publish::{publish, tie_before_grading};
@@ -79,12 +79,13 @@ fn under_known_names(
 ) -> Result<BTreeMap<String, (PathBuf, Graded)>> {
     let all = || parts.iter().flat_map(|part| part.graded.values().map(move |one| (part, one)));
     let logged = &BTreeMap::from_iter(log.all().map(|one| (one.name.clone(), one.clone())));
-    let may_be_group = &|person: &Person| students::may_be_group(person, marks, roster);
+    let may_be_groups = &|old: &Origin, new: &Origin| students::may_be_groups([old, new], marks, roster);
 
     // A shard keeps what a download under another name lacks, and so may have the old name too.
     let current = shard::read_class(&parts[0].folder)?;
     let class = all().filter(|(_, one)| current.contains(&one.name) || !logged.contains_key(&one.name));
-    let changed = KnownNames { logged, may_be_group }.changed(class.map(|(_, one)| (&one.name, &one.origin)));
+    let changed =
+        KnownNames { logged, may_be_groups }.changed(class.map(|(_, one)| (&one.name, &one.origin)));
 
     let record = |(part, one): (&Part, &Graded)| {
         (one.name.clone(), (part.folder.join("submissions").join(&one.name), one.clone()))

@@ -31,8 +31,8 @@ fn by_identity<T>(all: impl Iterator<Item = (Option<Identity>, T)>) -> BTreeMap<
 #[derive(Clone, Copy)]
 pub(crate) struct KnownNames<'a> {
     pub(crate) logged: &'a BTreeMap<String, Graded>,
-    /// Returns whether an upload under this name may be that of a group.
-    pub(crate) may_be_group: &'a dyn Fn(&Person) -> bool,
+    /// Returns whether an old and a new upload of one student may be those of different groups.
+    pub(crate) may_be_groups: &'a dyn Fn(&Origin, &Origin) -> bool,
 }
 
 impl<'a> KnownNames<'a> {
@@ -47,11 +47,10 @@ impl<'a> KnownNames<'a> {
         let people =
             BTreeSet::from_iter(class.values().flat_map(|origin| &origin.people).map(|one| &one.name));
 
-        // Canvas files a group's upload under one member, so another name with other files may be that of another group.
+        // Canvas files a group's upload under one member. If the old group still exists, that member has changed groups.
         let has_moved = |old: &Origin, new: &Origin| {
             let exists = old.people.iter().any(|person| people.contains(&person.name));
-            let are_groups = old.people.iter().chain(&new.people).all(self.may_be_group);
-            old.attachment != new.attachment && (exists || are_groups)
+            old.attachment != new.attachment && exists || (self.may_be_groups)(old, new)
         };
         let unknown = class.iter().filter(|(name, _)| !self.logged.contains_key(**name));
         let pairs = by_identity(unknown.map(|new| (identity(new.1), new)))

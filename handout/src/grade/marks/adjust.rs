@@ -15,7 +15,7 @@ use crate::grade::marks::versions::{Comparison, Tests};
 use crate::grade::review::paste;
 use crate::grade::review::reason::Reason;
 use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Adjustment, Graded, Version, total};
+use crate::grade::store::grades::{Adjustment, Version, total};
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;
@@ -213,10 +213,10 @@ impl Marks {
                 applied.totals.insert(target);
                 match target {
                     Target::Submission(at) => {
-                        let best = self.best_points(&class.graded[at], &rulings[at]);
-                        applied
-                            .outgrown
-                            .extend((why == paste::EARLIER_WORK && best > wanted).then_some((at, best)));
+                        if why == paste::EARLIER_WORK {
+                            let best = self.best_points(class, at, &rulings[at]);
+                            applied.earlier_totals.insert(at, (best > wanted).then_some(best));
+                        }
                         class.graded[at].set_total(wanted, why);
                     }
                     Target::Absent(row) => *applied.awarded.entry(row).or_default() = wanted,
@@ -225,10 +225,18 @@ impl Marks {
         }
     }
 
-    /// Returns the most points that any version of a submission is known to be worth.
-    fn best_points(&self, graded: &Graded, ruling: &Ruling) -> f64 {
+    /// Returns the most points that any version of a submission may be worth.
+    fn best_points(&self, class: &Class, at: usize, ruling: &Ruling) -> f64 {
+        let graded = &class.graded[at];
         let earlier = ruling.earlier_points.unwrap_or(0.0);
-        if self.platform_deducts() { graded.earned_with(earlier) } else { graded.earned().max(earlier) }
+        if !self.platform_deducts() {
+            return graded.earned().max(earlier);
+        }
+
+        // The latest upload was worth less after the platform's penalty, unless its results have changed since.
+        let may_have_changed =
+            class.earlier.is_some() || graded.tests().any(|(_, record)| record.waived.is_some());
+        graded.earned_with(if may_have_changed { earlier.max(graded.tested()) } else { earlier })
     }
 
     fn deducted_percent(&self, names: &Names) -> BTreeMap<Target, f64> {

@@ -139,8 +139,8 @@ pub(crate) struct Applied {
     pub(crate) extended: BTreeSet<Target>,
     /// The submissions and students that `[[total]]` names.
     pub(crate) totals: BTreeSet<Target>,
-    /// The submissions whose work now earns more than their `[[total]]` for earlier work, with those points.
-    pub(crate) outgrown: BTreeMap<usize, f64>,
+    /// The submissions with a `[[total]]` for earlier work, each with its points if those are now more.
+    pub(crate) earlier_totals: BTreeMap<usize, Option<f64>>,
     /// The points given by hand to students without a submission, by row.
     pub(crate) awarded: BTreeMap<usize, f64>,
     /// The doubts about marks and times that were applied.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
-use crate::grade::intake::origin::Person;
+use crate::grade::intake::origin::Origin;
 use crate::grade::marks::late::{Clues, Ruling};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::marks::{Applied, Marks, misfits};
@@ -52,7 +52,7 @@ pub(crate) fn decide(
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
 
-    let Stale { reviews, doubts, times } =
+    let Stale { reviews, doubts, times, repeated } =
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
     if let Some(matched) = matched {
@@ -62,7 +62,11 @@ pub(crate) fn decide(
 
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
-    let rulings = marks.adjust(class, &names, clues, &mut applied);
+    repeated.into_iter().for_each(|at| ties.times.add_first_upload(&mut class.graded[at]));
+    let mut rulings = marks.adjust(class, &names, clues, &mut applied);
+    for (at, ruling) in rulings.iter_mut().enumerate() {
+        ruling.may_be_late |= times.contains(&Target::Submission(at));
+    }
     ties.times.update(&class.graded, &rulings, &times);
     misfits::check_names(&class.graded, matched, &mut ties.meant, &mut applied);
     if let Some(matched) = matched {
@@ -301,11 +305,15 @@ impl Review<'_> {
             concerns.extend(platform::earlier_upload(&self.class.graded[at], &self.rulings[at], 1.0, None));
         }
 
-        // A total overrides the points of any work.
+        // A total overrides the points of any work. One for earlier work answers only the flags that offer it.
+        let for_earlier_work = self.applied.earlier_totals.get(&at);
         if self.applied.totals.contains(&Target::Submission(at)) {
-            concerns.retain(|concern| !matches!(concern, Reason::MayBeTooLow { .. }));
+            concerns.retain(|concern| match concern {
+                Reason::MayBeTooLow { remedy, .. } => for_earlier_work.is_some() && remedy.is_empty(),
+                _ => true,
+            });
         }
-        concerns.extend(self.applied.outgrown.get(&at).map(|points| Reason::MayBeTooLow {
+        concerns.extend(for_earlier_work.copied().flatten().map(|points| Reason::MayBeTooLow {
             text: format!(
                 "its work now earns {points} test points, more than its `[[total]]` for earlier work"
             ),
@@ -458,8 +466,10 @@ pub(crate) fn extensions(
     clues
 }
 
-/// Returns whether the platform's name for an upload may be that of a group, whose points several students get.
-pub(crate) fn may_be_group(person: &Person, marks: &Marks, roster: Option<&Roster>) -> bool {
-    let Some(roster) = roster else { return marks.has_teams() };
-    roster.may_be_group(person, marks.has_teams())
+/// Returns whether an old and a new upload of one student may be those of different groups, whose points several students get.
+pub(crate) fn may_be_groups(uploads: [&Origin; 2], marks: &Marks, roster: Option<&Roster>) -> bool {
+    match roster {
+        Some(roster) => roster.may_be_groups(uploads, marks.has_teams()),
+        None => marks.has_teams() && uploads[0].attachment != uploads[1].attachment,
+    }
 }

@@ -17,7 +17,7 @@ use crate::grade::marks::late::{Ruling, Time};
 use crate::grade::marks::names::{Names, Target};
 use crate::grade::review::falls::Baselines;
 use crate::grade::roster::{Entry, Matches, Roster};
-use crate::grade::store::grades::Graded;
+use crate::grade::store::grades::{Graded, Version};
 use crate::grade::store::stored;
 
 /// The file's name, in the folder of results.
@@ -69,6 +69,17 @@ impl Times {
         self.0 = class.iter().enumerate().map(entry).collect();
     }
 
+    /// Makes a version of the same files at the time when they were first uploaded, if that is known.
+    pub(crate) fn add_first_upload(&self, graded: &mut Graded) {
+        let version = Version {
+            suites: Some(graded.suites.clone()),
+            times: self.of(graded).to_vec(),
+            folder: Some(graded.folder().to_owned()),
+            ..Version::of(graded.hash.clone(), &graded.origin)
+        };
+        graded.versions.extend((!version.times.is_empty() && graded.refused.is_none()).then_some(version));
+    }
+
     /// Puts back the times that were recorded before.
     pub(crate) fn restore(&mut self, before: Self) {
         self.0.extend(before.0);
@@ -95,6 +106,8 @@ pub(crate) struct Stale {
     pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
     /// The submissions whose time is one of these.
     pub(crate) times: BTreeSet<Target>,
+    /// The submissions whose files were graded before the upload that the roster now shows.
+    pub(crate) repeated: BTreeSet<usize>,
 }
 
 impl Ties {
@@ -245,14 +258,17 @@ impl Update<'_> {
         let target = Target::Submission(at);
         // Whichever of the two has changed alone stays untied, so that the other can catch up.
         if self.is_stale(time.clone(), 1, Some(hash.clone())) {
-            let is_wrong = gives_time && !graded.origin.is_dated();
+            // A point in time says nothing without a deadline.
+            let is_dated = graded.origin.is_dated() && (graded.origin.at.is_none() || marks.has_due());
+            let is_wrong = gives_time && !is_dated;
             self.stale.times.extend(is_wrong.then_some(target));
-            if is_wrong && marks.has_late_policy() {
+            if is_wrong && (marks.has_late_policy() || marks.platform_deducts()) {
                 self.doubt(target, "the upload has changed, but its time in the roster has not");
             }
         } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
             self.new.remove(&time);
             self.stale.times.insert(target);
+            self.stale.repeated.insert(at);
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
         }
     }

@@ -100,7 +100,7 @@ impl History {
         self.books.last()?.get(student)
     }
 
-    /// Returns the imported grade that a late student's lower one stands for. The first lower grade after each upload is taken for a
+    /// Returns the imported grade that a late student's lower one stands for. The first lower grade after a late upload is taken for a
     /// deduction, and a later one only if it deducts as much from a newer grade. Any other may be a person's. A cell that `is_own` shows a
     /// grade without any deduction.
     pub(super) fn before_deduction(&mut self, cell: &Exported, is_own: bool) -> Option<String> {
@@ -117,7 +117,7 @@ impl History {
             // An older grade that comes back after an import is a deduction that happens to equal it.
             known if is_own && (known.is_none() || number(last) <= number(exported)) => exported,
             // The platform deducts from the grade that it has as soon as the upload arrives.
-            Some(known) if is_older(known) => {
+            Some(known) if known.imported == known.exported && is_older(known) => {
                 [last, &known.imported].into_iter().find(|grade| number(grade) > number(exported))?
             }
             Some(known) if known.imported != known.exported => {

@@ -74,21 +74,23 @@ impl People<'_> {
             || !self.index.has(Key::Moodle) && self.team_called(row, &person.name).is_some()
     }
 
-    pub(super) fn may_be_group(self, person: &Person, has_teams: bool) -> bool {
-        let is_in_team =
-            |row| [Key::Team, Key::Group].iter().any(|key| !self.index.teams_of(row, *key).is_empty());
-        let fits = |row: &usize| (has_teams || is_in_team(*row)) && !self.is_called(*row, person);
-        self.find(person).is_none_or(|hit| hit.rows.iter().all(fits))
+    pub(super) fn may_be_groups(self, [old, new]: [&Origin; 2], has_teams: bool) -> bool {
+        let ([before], [now]) = (&old.people[..], &new.people[..]) else { return false };
+        let are_other_files = old.attachment != new.attachment;
+        let Some(hit) = self.find(now) else { return are_other_files };
+
+        hit.rows.iter().any(|row| {
+            let has_team =
+                [Key::Team, Key::Group].iter().any(|key| !self.index.teams_of(*row, *key).is_empty());
+            // Canvas names a group's upload after the group, and Moodle may put the group before each member's name.
+            let are_groups = are_other_files && !self.is_called(*row, before) && !self.is_called(*row, now);
+            let has_prefix = now.moodle.is_some()
+                && self.table.names(*row).any(|own| fits(&own, &before.name) && fits(&own, &now.name));
+            (has_teams || has_team) && (are_groups || has_prefix)
+        })
     }
 
     fn is_called(self, row: usize, person: &Person) -> bool {
-        let fits = |own: &str, name: &str| {
-            let (all, parts) = (squeezed(name), words(name));
-            let own = words(own);
-            let is_reordered = own.concat().len() == all.len() && own.iter().all(|word| all.contains(word));
-            is_reordered || !own.is_empty() && own.iter().all(|word| parts.contains(word))
-        };
-
         self.table.names(row).any(|own| person.names().any(|name| fits(&own, name)))
     }
 
@@ -120,4 +122,12 @@ impl People<'_> {
             origin.other_reading = None;
         }
     }
+}
+
+/// Returns whether a platform's name has the words of a student's `own`, in any order or with additions.
+fn fits(own: &str, name: &str) -> bool {
+    let (all, parts) = (squeezed(name), words(name));
+    let own = words(own);
+    let is_reordered = own.concat().len() == all.len() && own.iter().all(|word| all.contains(word));
+    is_reordered || !own.is_empty() && own.iter().all(|word| parts.contains(word))
 }

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 
 use crate::grade::intake::dates::{self, Written};
-use crate::grade::intake::origin::Person;
+use crate::grade::intake::origin::{Origin, Person};
 use crate::grade::marks::late::{Clue, Clues, Extension, Time};
 use crate::grade::marks::typed::Typed;
 use crate::grade::store::grades::{Graded, cents};
@@ -235,9 +235,9 @@ impl Roster {
         matching::authors(people, graded)
     }
 
-    /// Returns whether a name may be that of a team, since it is not its uploader's own. `has_teams` says that the marks have some.
-    pub(crate) fn may_be_group(&self, person: &Person, has_teams: bool) -> bool {
-        People { table: &self.table, index: &self.index }.may_be_group(person, has_teams)
+    /// Returns whether two uploads of one student may be those of different teams. `has_teams` says that the marks have some.
+    pub(crate) fn may_be_groups(&self, uploads: [&Origin; 2], has_teams: bool) -> bool {
+        People { table: &self.table, index: &self.index }.may_be_groups(uploads, has_teams)
     }
 
     /// Returns whether an author in the download is a team, if the roster knows the author.
@@ -341,9 +341,12 @@ impl Roster {
             };
             clues.extensions.extend(until.as_ref().map(granted));
             // The row of a teammate with an earlier upload has the time of that one.
-            if !entry.own.is_empty() && !entry.own.contains_key(&at) {
-                continue;
-            }
+            let dated = match Vec::from_iter(entry.own.keys())[..] {
+                [own] => *own,
+                _ if entry.own.is_empty() || entry.own.contains_key(&at) => at,
+                _ => continue,
+            };
+            let clues = all.entry(dated).or_default();
             for clue in self.times(*row) {
                 clues.times.extend((!clues.times.contains(&clue)).then_some(clue));
             }

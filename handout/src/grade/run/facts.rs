@@ -8,7 +8,7 @@ use jiff::Zoned;
 
 use crate::console::listed;
 use crate::grade::intake::names::KnownNames;
-use crate::grade::intake::origin::Person;
+use crate::grade::intake::origin::Origin;
 use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::late;
 use crate::grade::marks::{self, Marks};
@@ -128,9 +128,10 @@ impl<'a> Facts<'a> {
 
         // All shards must agree on the names, so what only one of them knows is left to the merge.
         let logged = if options.shard.is_some() { &earlier } else { &logged };
-        let may_be_group =
-            &|person: &Person| students::may_be_group(person, &self.marks, self.roster.as_ref());
-        KnownNames { logged, may_be_group }.keep(&mut intake.submissions);
+        let may_be_groups = &|old: &Origin, new: &Origin| {
+            students::may_be_groups([old, new], &self.marks, self.roster.as_ref())
+        };
+        KnownNames { logged, may_be_groups }.keep(&mut intake.submissions);
         Ok(intake)
     }
 

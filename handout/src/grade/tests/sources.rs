@@ -126,7 +126,7 @@ fn a_worksheet_and_a_download_have_to_change_together() {
     out.grade(&upload(30)).gives("27?", "fell from 30 to 27");
     assert!(!out.read("students.csv").contains("its time in the roster"));
     out.roster = sheet(12);
-    out.grade(&upload(30)).gives("24?", "the download has the same files");
+    out.grade(&upload(30)).gives("27?", "the download has the same files");
     out.grade(&upload(40)).gives("32", "");
 
     let mut out = Folder::new("id,days late\na,\nb,", LATE);

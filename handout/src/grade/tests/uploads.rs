@@ -90,7 +90,7 @@ fn an_upload_keeps_its_time_in_moodle() {
 
         out.roster = sheet(" - 2 days 18 hours late", 13);
         if is_marked_first {
-            out.mark().gives("21?", "the roster shows a new upload");
+            out.mark().gives("27?", "the roster shows a new upload");
         }
         out.grade(&[(upload, 35)]).gives("27", "");
     }
@@ -149,7 +149,9 @@ fn an_older_folder_is_flagged_where_the_lost_files_could_matter() {
     let mut fixed = out.regrade();
     fixed.grade(&[(LATE_UPLOAD, 40)]);
     fixed.paste().gives("36?", "its files were not kept");
-    fixed.grade(&[(PUNCTUAL, 30)]).gives("36", "");
+    fixed.marks += "[[total]]\nsubmissions = ['a']\npoints = 37\nwhy = 'earlier work'\n";
+    fixed.mark().gives("37?", "its files were not kept");
+    fixed.grade(&[(PUNCTUAL, 30)]).gives("37", "");
 }
 
 #[test]
@@ -390,4 +392,81 @@ fn a_time_that_was_stated_for_a_replaced_upload_stays_its_own() {
     out.grade(&[(LATE_UPLOAD, 40)]);
     out.again("a", Some(39)).unwrap();
     out.paste().gives("27.3", "");
+}
+
+fn worksheet(rows: &[(&str, &str, u8)]) -> String {
+    let row = |(at, (name, group, day)): (usize, &(&str, &str, u8))| {
+        let late = if *day > 10 { " - 18 hours late" } else { "" };
+        format!("\nParticipant {},{name},,40,Submitted for grading{late},2026-02-{day} 12:00,{group}", at + 1)
+    };
+    format!("{WORKSHEET},Status,Last modified (submission),Group")
+        + &String::from_iter(rows.iter().enumerate().map(row))
+}
+
+#[test]
+fn the_same_files_cost_nothing_if_they_come_again_late() {
+    let upload = [("A_1_assignsubmission_file/a.zip", 40)];
+    let mut out = Folder::new(worksheet(&[("A", "", 10)]), LATE);
+    out.grade(&upload);
+
+    out.roster = worksheet(&[("A", "", 11)]);
+    out.grade(&upload);
+    out.paste().gives("40", "");
+}
+
+#[test]
+fn an_outdated_worksheet_does_not_make_an_upload_punctual() {
+    for marks in [BY_PLATFORM, ""] {
+        let mut out = Folder::new(worksheet(&[("A", "", 10)]), marks);
+        out.grade(&[("A_1_assignsubmission_file/a.zip", 40)]);
+        out.grade(&[("A_1_assignsubmission_file/a.zip", 30)]);
+        out.paste().gives("30?", "fell from 40 to 30");
+    }
+}
+
+#[test]
+fn a_student_takes_no_work_to_another_group_in_moodle() {
+    let mut out = Folder::new(worksheet(&[("A", "Red", 10), ("B", "Blue", 10)]), LATE);
+    let first = download(&[("Red-A_1_assignsubmission_file/a.zip", 40)]);
+    out.grade_path(first.path());
+
+    out.roster = worksheet(&[("A", "Blue", 11), ("B", "Blue", 11)]);
+    let second = download(&[("Blue-A_1_assignsubmission_file/a.zip", 20)]);
+    fs::remove_dir_all(first.path()).unwrap();
+    fs::rename(second.path(), first.path()).unwrap();
+    out.grade_path(first.path());
+    assert_eq!(out.read("gradebook.csv").matches(",18,40,").count(), 2);
+}
+
+#[test]
+fn a_typed_grade_is_not_taken_for_the_penalty_of_a_second_late_upload() {
+    let mut out = Folder::new(export(""), BY_PLATFORM);
+    out.grade(&[(LATE_UPLOAD, 30)]);
+    out.roster = export("26");
+    out.mark();
+    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
+
+    out.roster = export("11");
+    out.mark().gives("?", "was changed on the platform");
+}
+
+#[test]
+fn a_total_for_earlier_work_is_flagged_if_a_fix_may_make_the_late_upload_better() {
+    let mut old = twice(BY_PLATFORM, 30, 33);
+    old.uncomment().gives("30", "");
+    old.regrade().grade(&[(LATE_UPLOAD, 33)]).gives("30?", "now earns 34 test points");
+}
+
+#[test]
+fn each_members_copy_in_moodle_has_its_time() {
+    let upload = |points| {
+        ["Red-A_1_assignsubmission_file/a.zip", "Red-B_2_assignsubmission_file/a.zip"]
+            .map(|name| (name, points))
+    };
+    let mut out = Folder::new(worksheet(&[("A", "Red", 10), ("B", "Red", 10)]), LATE);
+    out.grade(&upload(40)).gives("40 40", "");
+
+    out.roster = worksheet(&[("A", "Red", 11), ("B", "Red", 11)]);
+    out.grade(&upload(30)).gives("40 40", "");
+    assert!(out.attention.is_empty());
 }
