@@ -37,7 +37,7 @@ const VIEWER: &str = "visualizer/Cargo.toml";
 /// The settings of cargo.
 const CONFIG: &str = ".cargo/config.toml";
 
-/// Where and as what the crates will be published.
+/// The version and the registry with which the crates will be published.
 #[derive(Clone, Copy)]
 struct Release<'a> {
     version: &'a Version,

@@ -244,7 +244,7 @@ fn note_points(ruling: &mut Ruling, points: f64) -> bool {
     is_best
 }
 
-/// Returns the versions with their positions. Staff may have gone back to an older upload, and then the newer ones are no earlier work.
+/// Returns the earlier versions with their positions. Newer ones exist if staff have gone back to an older upload.
 fn earlier(graded: &Graded) -> impl DoubleEndedIterator<Item = (usize, &Version)> {
     let latest =
         Some(graded.origin.order()).filter(|order| *order != (None, None) && graded.origin.commit.is_none());

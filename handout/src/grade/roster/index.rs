@@ -18,7 +18,7 @@ pub(super) enum Key {
     /// The part of an e-mail address before the `@`.
     Mailbox,
     Name,
-    /// A name in an earlier roster. It counts only if nobody has it now.
+    /// A name in an earlier roster. It counts only if no student has it now.
     FormerName,
     Team,
     Group,

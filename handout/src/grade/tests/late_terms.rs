@@ -13,7 +13,7 @@ use crate::grade::intake::tests::zip;
 const ROUNDS: i64 = 3;
 const BY_PLATFORM: &str = "[late]\nby_platform = true\n";
 
-/// Returns a term in which all uploads are on time, and nobody has an extension.
+/// Returns a term in which all uploads are on time, and no student has an extension.
 fn punctual_term(platform: Platform, seed: usize) -> Term {
     let mut term = Term::of(platform, seed, &TEAMS);
     term.marks = term.marks.split("[[extension]]").next().unwrap().to_owned();
