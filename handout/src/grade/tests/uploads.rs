@@ -262,7 +262,8 @@ fn no_offered_line_accepts_a_teammates_worse_upload() {
 
 #[test]
 fn a_new_name_changes_nothing() {
-    let platforms: [[fn(&str) -> String; 2]; 3] = [
+    type WithName = fn(&str) -> String;
+    let platforms: [[WithName; 2]; 3] = [
         [|name| format!("{name}_1_5_a.zip"), |name| format!("{CANVAS}\n{name},1,a,X\nBo,2,b,X")],
         [
             |name| format!("{name}_1_assignsubmission_file/a.zip"),
