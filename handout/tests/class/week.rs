@@ -129,11 +129,18 @@ fn teams_and_canvas_penalties_survive_imports_and_an_older_download() {
         handout mark g --roster again.csv --strict; paste
         handout regrade bob mailed.zip --out g --strict; has bob 100; has cy 100
 
-        grade older --resume --strict; has bob 100
+        exits 1 grade older --resume --strict; has bob 100
+        sed '/,bob,/s/100$/90/' g/gradebook.csv > imported.csv
+        handout mark g --roster imported.csv --strict; has bob 100
         cp ../class/miscounts.zip bob.zip
         exits 2 handout regrade ada bob.zip --out g; has ada 100"#,
     );
-    for line in ["your earlier roster: team", "Bob: 65.61 instead of 75.61", "still count: bakerbob_102"] {
+    for line in [
+        "your earlier roster: team",
+        "Bob: 65.61 instead of 75.61",
+        "only as earlier work: bakerbob_102",
+        "an earlier one earned 75.61",
+    ] {
         assert!(printed.contains(line), "{line}\n{printed}");
     }
 }
