@@ -76,7 +76,7 @@ pub(crate) fn unmet_ends(ends: &[Predicate], view: &View<'_>) -> Outcome {
                 reasons.push(if reason.contains(name) {
                     reason.to_owned()
                 } else {
-                    format!("{name}: {reason}")
+                    format!("`{name}` does not hold: {reason}")
                 });
                 blame.extend(outcome.blame().iter().cloned());
             }

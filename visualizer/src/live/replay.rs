@@ -68,6 +68,9 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
                 stuck.why
             ));
         }
+        None if ran == 1 && old.steps.len() == 1 => {
+            said.push("replayed the only step with your current code".to_owned());
+        }
         None if ran == old.steps.len() => {
             said.push(format!(
                 "replayed all {} with your current code",
@@ -228,7 +231,7 @@ fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
         "goal-found" => format!("`{}` holds", names.show(&finding.name)),
         "violated" => format!("`{}` is violated", names.show(&finding.name)),
         EXPLORED => "nothing is violated".to_owned(),
-        kind => kind.replace('-', " "),
+        _ => finding.kind_in_words(),
     };
     if then.kind == EXPLORED && now.kind == EXPLORED {
         return None;
@@ -239,7 +242,7 @@ fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
         format!("the same result as in the saved trace: {}", text(now))
     } else if then.kind == "stuck" && now.kind == "goal-found" {
         // A goal may hold in a deadlock, if the model has end states of its own.
-        "recorded: stuck; only a search can say whether it still is so".to_owned()
+        "recorded: deadlock; only a search can say whether it still is so".to_owned()
     } else if then.is_absence() && now.kind == EXPLORED {
         format!("recorded: {}; only the test can say whether it still is so", text(then))
     } else {

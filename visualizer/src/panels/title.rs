@@ -36,6 +36,7 @@ fn state(session: &Session, style: RowStyle) -> Line {
 
     let wrong = match (model.broken(step).first(), breach) {
         _ if session.wrong_step() == Some(step) => "the first wrong step".to_owned(),
+        (Some(row), _) if row.is_finding && verdict.kind == "stuck" => verdict.kind_in_words(),
         (Some(row), _) => {
             let named = format!("violated: {}", model.title(row));
             if named.chars().count() + 4 <= style.width / 2 { named } else { "violated".to_owned() }
@@ -46,7 +47,7 @@ fn state(session: &Session, style: RowStyle) -> Line {
             format!("steps {} to {} repeat forever", model.number(first), model.number(model.len()))
         }
         _ if model.fails_at(step) || is_last && verdict.is_absence() && !model.is_cut() => {
-            verdict.kind.replace('-', " ")
+            verdict.kind_in_words()
         }
         _ if is_last && verdict.kind == "goal-found" => {
             return Line::of(Role::Good, format!("  {} goal", style.yes()));

@@ -117,11 +117,7 @@ impl Model {
     pub fn verdict_title(&self, place: &str) -> String {
         let verdict = &self.file().verdict;
         let separator = if verdict.is_of_property() { "; expected:" } else { ":" };
-        format!(
-            "{}{place}{separator} {}",
-            verdict.kind.replace('-', " "),
-            self.names().show(verdict.subject())
-        )
+        format!("{}{place}{separator} {}", verdict.kind_in_words(), self.names().show(verdict.subject()))
     }
 
     /// The sentence that follows the [title](Self::verdict_title): `but: server1 and server2 both lead`.

@@ -8,7 +8,8 @@ use std::path::Path;
 use framework::testing::predicate::Unmet;
 
 use super::remarks::{
-    at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, other_breaches, saved, stalled,
+    at_the_end, consequence, crashed, crashed_earlier, cut_off, executed, futile_timers, other_breaches,
+    saved, stalled,
 };
 use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
@@ -167,7 +168,7 @@ impl Explanation {
                 has_stalled = true;
                 // Only the last event of a trap is known to be a wrong one.
                 own.event = own.event.filter(|_| file.verdict.kind == "goal-lost");
-                own.remarks = at_the_end(model);
+                own.remarks = [futile_timers(model), at_the_end(model)].concat();
             }
             None if file.verdict.kind == "goal-not-found" => {
                 own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();

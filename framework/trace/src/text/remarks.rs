@@ -8,7 +8,7 @@ use crate::model::culprit::Stall;
 use crate::model::diff::Part;
 use crate::model::field::{Field, Found};
 use crate::model::sentence::interruption;
-use crate::model::{Model, label};
+use crate::model::{Model, label, pending};
 
 /// The largest number of fields that are named for one crash, and the width of each of their values.
 const FIELDS_MAX: usize = 6;
@@ -102,6 +102,31 @@ pub(super) fn at_the_end(model: &Model) -> Vec<String> {
             .then(|| format!("at the end, {}{dot}{path} is {value}", model.address(node)))
     };
     fields.into_iter().filter_map(sentence).collect()
+}
+
+/// The timers that can still fire in a deadlock. The trace has no step for them, so a retry that is ignored would go unseen.
+pub(super) fn futile_timers(model: &Model) -> Vec<String> {
+    if model.file().verdict.kind != "stuck" {
+        return Vec::new();
+    }
+
+    let mut sentences = Vec::new();
+    for node in 0..model.nodes() {
+        for pending::PendingTimer { timer, blocked, .. } in pending::timers(model, node, model.len()) {
+            // An optional action may have an effect, and so may a wait, which need never fire.
+            let is_ordinary =
+                !timer.is_action() && !timer.is_choice() && !timer.is_invocation() && timer.timed().is_none();
+            if is_ordinary && blocked.is_none() {
+                sentences.push(format!(
+                    "{}'s timer {} keeps firing, but neither it nor any message that it sends changes a node",
+                    model.address(node),
+                    timer.kind
+                ));
+            }
+        }
+    }
+    sentences.dedup();
+    sentences
 }
 
 /// Says that a trace ends before its run, and when the run has settled.

@@ -270,6 +270,12 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// The kind as people read it, such as `goal not found`.
+    #[doc(hidden)]
+    pub fn kind_in_words(&self) -> String {
+        if self.kind == "stuck" { "deadlock".to_owned() } else { self.kind.replace('-', " ") }
+    }
+
     /// The name to print after the kind. A lost goal is stored under the property that it violates, which would read like its opposite.
     #[doc(hidden)]
     pub fn subject(&self) -> &str {

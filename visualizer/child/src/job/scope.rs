@@ -23,6 +23,13 @@ pub(super) fn can_choose_pace(names: Names) -> bool {
     names != Names::Titled
 }
 
+/// Returns whether a report says nothing about progress, not even that it was left out.
+pub(super) fn is_of_safety_only(report: &Report) -> bool {
+    !report.obligations.iter().any(|it| {
+        matches!(it.kind, Kind::Deadlock | Kind::CanFinish | Kind::Livelock | Kind::Liveness | Kind::Healing)
+    })
+}
+
 /// The executions in which handlers and invariants were checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Extent {
@@ -277,6 +284,8 @@ impl<'a> Scope<'a> {
         unchecked.extend(Omission::phrases(others));
         if self.job.setup.requirements.end.is_some() && self.job.query.settings.stuck.is_none() {
             unchecked.push("deadlock, although the model has `ends_when`".to_owned());
+        } else if self.extent == Extent::All && is_of_safety_only(self.report) {
+            unchecked.push("deadlock and liveness".to_owned());
         }
         if let Some(drift) = self.job.setup.scenario.system.drift() {
             unchecked.push(format!("clock drift beyond {drift}"));

@@ -1,12 +1,12 @@
 //! The report of a job for people: its verdict, its scope, the next step, and the warnings that the user can act on.
 
 use framework::testing::Tracked;
-use search::{Conclusion, FinishAnswer, Omission, Query, Reduction, Report, Syntax, Verdict};
+use search::{Conclusion, FinishAnswer, ObligationKind, Omission, Query, Reduction, Report, Syntax, Verdict};
 use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 use trace::titles::Names;
 
-use super::scope::{PAUSES, Scope, can_choose_pace, listed_briefly};
+use super::scope::{PAUSES, Scope, can_choose_pace, is_of_safety_only, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -95,7 +95,7 @@ impl Job {
         let mut steps = match (report.conclusion, &report.results.verdict, syntax) {
             // A test that passes needs no advice.
             (Conclusion::Passed, _, Syntax::Methods) => Vec::new(),
-            (Conclusion::Passed, Verdict::Exhausted, _) => vec![self.step_after_proof(report)],
+            (Conclusion::Passed, Verdict::Exhausted, _) => self.steps_after_proof(report),
             (Conclusion::Passed, ..) => advised.ways_further(report, syntax),
             _ => advised.next_steps(report, syntax),
         };
@@ -116,14 +116,29 @@ impl Job {
         steps
     }
 
-    fn step_after_proof(&self, report: &Report) -> String {
+    fn steps_after_proof(&self, report: &Report) -> Vec<String> {
         if let Some((bound, max)) = self.bounds.first() {
-            format!("to search further, use `--{} {}`", bound.name, max.saturating_add(1))
-        } else if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {
-            "if the nodes must survive crashes, check that with `--crashes 1`".to_owned()
-        } else {
-            "to search further, use a larger system".to_owned()
+            return vec![format!("to search further, use `--{} {}`", bound.name, max.saturating_add(1))];
         }
+
+        let mut steps = Vec::new();
+        let may_lose = self.setup.scenario.system.links().may_lose();
+        let has_goal = report.obligations.iter().any(|it| it.kind == ObligationKind::Goal);
+        if has_goal && is_of_safety_only(report) {
+            let lose = if may_lose { " --lose 1" } else { "" };
+            steps.push(format!("if every run must reach the goal, check that with `--livelock{lose}`"));
+        }
+        if may_lose && report.omissions.contains(&Omission::Losses(0)) && !self.is_given("lose") {
+            steps.push("this assumes that every message arrives; check a loss with `--lose 1`".to_owned());
+        }
+        if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {
+            steps.push("if the nodes must survive crashes, check that with `--crashes 1`".to_owned());
+        }
+
+        if steps.is_empty() {
+            steps.push("to search further, use a larger system".to_owned());
+        }
+        steps
     }
 
     fn warnings(&self, report: &Report) -> Vec<String> {

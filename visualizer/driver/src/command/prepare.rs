@@ -92,7 +92,7 @@ fn validate(request: &Request, job: &Job) -> Result<(), String> {
     let query = job.complete_query()?;
     check_system(job)?;
     if query.peers.is_some() && shell::Standalone::get().is_some() {
-        return Err("only `cargo lab` shares a search among processes; use `--threads`".to_owned());
+        return Err("this program cannot share a search among processes; use `--threads`".to_owned());
     }
 
     let option = |feature| match (feature, request.bounds.first()) {

@@ -125,6 +125,25 @@ fn a_trap_names_the_field_that_keeps_the_goal_false() {
 }
 
 #[test]
+fn a_deadlock_names_only_a_timer_that_can_still_fire() {
+    let stays_locked = Check::new(visit(Retry::OnTimeout, false)).deadlock().configure(|settings| {
+        settings.delivery.node_timers(DOOR, false);
+    });
+
+    let text = concludes(Failed, stays_locked).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(text.contains("error: deadlock: "), "{text}");
+    assert!(text.contains("caller's timer () keeps firing"), "{text}");
+    assert_eq!(text.matches("keeps firing").count(), 1, "{text}");
+}
+
+#[test]
+fn a_proof_of_safety_says_that_it_leaves_out_liveness() {
+    let check = Check::new(visit(Retry::OnTimeout, false));
+    assert!(concludes(Passed, check.clone()).contains("deadlock and liveness"));
+    assert!(!concludes(Passed, check.livelock()).contains("deadlock and liveness"));
+}
+
+#[test]
 fn a_retry_is_owed_even_if_it_changes_nothing() {
     for check in checks(&visit(Retry::OnTimeout, false)) {
         concludes(Passed, check.lose(2).strict());
