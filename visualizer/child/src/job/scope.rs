@@ -23,9 +23,11 @@ pub(super) fn can_choose_pace(names: Names) -> bool {
     names != Names::Titled
 }
 
-/// Returns whether a report says nothing about progress, not even that it was left out.
+/// Returns whether a search had no property about progress to check.
 pub(super) fn is_of_safety_only(report: &Report) -> bool {
-    !report.obligations.iter().any(|it| {
+    let mut asked =
+        report.obligations.iter().filter(|it| it.kind != Kind::Healing || it.status != Status::LeftOut);
+    !asked.any(|it| {
         matches!(it.kind, Kind::Deadlock | Kind::CanFinish | Kind::Livelock | Kind::Liveness | Kind::Healing)
     })
 }

@@ -129,7 +129,7 @@ impl Job {
             steps.push(format!("if every run must reach the goal, check that with `--livelock{lose}`"));
         }
         if may_lose && report.omissions.contains(&Omission::Losses(0)) && !self.is_given("lose") {
-            steps.push("this assumes that every message arrives; check a loss with `--lose 1`".to_owned());
+            steps.push("if a lost message must not stall the system, check that with `--lose 1`".to_owned());
         }
         if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {
             steps.push("if the nodes must survive crashes, check that with `--crashes 1`".to_owned());
