@@ -172,6 +172,19 @@ fn a_lost_message_stays_lost_in_a_saved_branch() {
 }
 
 #[test]
+fn a_single_step_is_replayed_in_the_singular() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("one.json");
+    let mut session = live(Register, "--clients 2");
+    let (text, errors) = said(&mut session, &format!("fire t1; save {}", path.display()));
+    assert_eq!(errors, 0, "{text}");
+
+    let saved = TraceFile::load(&path).unwrap();
+    let opened = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap();
+    assert_eq!(opened.said[0], "replayed the only step with your current code");
+}
+
+#[test]
 fn a_handler_that_panics_is_a_step_and_the_end_of_its_branch() {
     let mut session = live(Register, "--clients 2 --mood touchy");
     let (text, errors) = said(

@@ -80,6 +80,16 @@ fn the_title_says_which_steps_repeat() {
     assert!(title.contains("steps 4 to 5 repeat forever"), "{title}");
 }
 
+#[test]
+fn the_title_calls_a_deadlock_by_that_name() {
+    let mut file = sample::staged();
+    file.verdict.kind = "stuck".to_owned();
+    file.predicates.clear();
+
+    let title = title(&session(file), RowStyle::new(100)).text();
+    assert!(title.contains("✗ deadlock"), "{title}");
+}
+
 /// The other lines show no broken invariant then.
 #[test]
 fn the_title_says_that_a_goal_was_not_found() {
