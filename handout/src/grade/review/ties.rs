@@ -142,15 +142,14 @@ impl Ties {
     /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.
     pub(crate) fn update(&mut self, uploads: Uploads<'_>, marks: &Marks, names: &Names) -> Stale {
         let old = std::mem::take(&mut self.statements);
-        let mut update = Update { old, new: &mut self.statements, uploads, stale: Stale::default() };
+        let stated = marks.with_stated_time(names);
+        let mut update = Update { old, new: &mut self.statements, uploads, stated, stale: Stale::default() };
         update.marks(marks, names);
         if let Some((roster, matches)) = uploads.matched {
-            let stated = marks.with_stated_time(names);
             for (row, entry) in &matches.entries {
                 let is_uploader = entry.submission.is_some_and(|at| entry.own.contains_key(&at));
                 let has_a_say = is_uploader || entry.own.is_empty() && !roster.times(*row).is_empty();
-                let gives_time = has_a_say && !stated.contains(&matches.target(*row));
-                update.row(roster, *row, entry, gives_time, marks);
+                update.row(roster, *row, entry, has_a_say, marks);
             }
         }
         update.stale
@@ -198,6 +197,8 @@ struct Update<'a> {
     old: BTreeMap<String, Tie>,
     new: &'a mut BTreeMap<String, Tie>,
     uploads: Uploads<'a>,
+    /// The submissions whose time a person has stated.
+    stated: BTreeSet<Target>,
     stale: Stale,
 }
 
@@ -235,7 +236,7 @@ impl Update<'_> {
     }
 
     /// Checks that a row's time and its upload change together.
-    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, gives_time: bool, marks: &Marks) {
+    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, has_a_say: bool, marks: &Marks) {
         let (key, times) = (roster.key(row), roster.times(row));
         if times.is_empty() && !roster.is_on_time_by_default() {
             return;
@@ -256,19 +257,23 @@ impl Update<'_> {
         let graded = &self.uploads.class[at];
         let hash = graded.uploaded();
         let target = Target::Submission(at);
+        let is_stated = self.stated.contains(&target);
         // Whichever of the two has changed alone stays untied, so that the other can catch up.
         if self.is_stale(time.clone(), 1, Some(hash.clone())) {
             // A point in time says nothing without a deadline.
             let is_dated = graded.origin.is_dated() && (graded.origin.at.is_none() || marks.has_due());
-            let is_wrong = gives_time && !is_dated;
+            let is_wrong = has_a_say && !is_stated && !is_dated;
             self.stale.times.extend(is_wrong.then_some(target));
             if is_wrong && (marks.has_late_policy() || marks.platform_deducts()) {
                 self.doubt(target, "the upload has changed, but its time in the roster has not");
             }
         } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
             self.new.remove(&time);
-            self.stale.times.insert(target);
-            self.stale.repeated.insert(at);
+            // A stated time outranks the one that an earlier roster gave these files, which may have been outdated.
+            if !is_stated {
+                self.stale.times.insert(target);
+                self.stale.repeated.insert(at);
+            }
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
         }
     }

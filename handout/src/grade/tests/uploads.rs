@@ -415,6 +415,43 @@ fn the_same_files_cost_nothing_if_they_come_again_late() {
     out.paste().gives("40", "");
 }
 
+/// Grades late files with a worksheet from before their upload, and corrects their time before or after the current worksheet.
+fn with_corrected_time(is_stated_first: bool) -> Folder {
+    let mut out = Folder::new(worksheet(&[("A", "", 10)]), LATE);
+    out.grade(&[("A_1_assignsubmission_file/a.zip", 40)]);
+
+    if !is_stated_first {
+        out.roster = worksheet(&[("A", "", 11)]);
+        out.mark().gives("40?", "the download has the same files");
+    }
+    out.marks += "[[submitted]]\nsubmission = 'A_1'\nat = 2026-02-11T12:00:00\n";
+    out.mark();
+
+    out.roster = worksheet(&[("A", "", 11)]);
+    out.mark();
+    out
+}
+
+#[test]
+fn a_stated_time_corrects_that_of_an_outdated_worksheet() {
+    let mut first = with_corrected_time(true);
+    first.gives("36?", "the download has the same files");
+    first.paste().gives("36", "");
+
+    let mut last = with_corrected_time(false);
+    last.gives("36?", "fell from 40 to 36: the submission time");
+    last.accept().gives("36", "");
+}
+
+#[test]
+fn the_corrected_time_stays_with_its_upload() {
+    for is_stated_first in [true, false] {
+        let mut out = with_corrected_time(is_stated_first);
+        out.roster = worksheet(&[("A", "", 12)]);
+        out.grade(&[("A_1_assignsubmission_file/a.zip", 20)]).gives("36?", "since its `[[submitted]]`");
+    }
+}
+
 #[test]
 fn an_outdated_worksheet_does_not_make_an_upload_punctual() {
     for marks in [BY_PLATFORM, ""] {
