@@ -1,9 +1,12 @@
-//! Text from other people's machines: the one reader for text files, and escaping for terminals. `os` has the calls and
-//! [`counters`] the compiler flags that differ between platforms, and `titles` the names of properties as people see them.
+//! Text from other people's machines: the one reader for text files, and escaping for terminals. `output` has the rule for
+//! writing files, `os` the calls and [`counters`] the compiler flags that differ between platforms, and `titles` the names of
+//! properties as people see them.
 
 pub mod counters;
 #[doc(hidden)]
 pub mod os;
+#[doc(hidden)]
+pub mod output;
 #[doc(hidden)]
 pub mod titles;
 
@@ -18,70 +21,56 @@ use std::{fs, io};
 pub const ALLOCATOR_VARIABLES: [(&str, &str); 2] =
     [("MIMALLOC_PURGE_DELAY", "0"), ("MIMALLOC_ARENA_RESERVE", "32MiB")];
 
-/// Reads a text file as [`decode`] does. Use it in place of [`fs::read_to_string`] for any file that a person may have saved.
+/// Reads a file as [`text`] does. Use it in place of [`fs::read_to_string`] for any setting or list that a person may have saved.
+///
+/// # Errors
+///
+/// The file cannot be read, or has another encoding.
+pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
+    Ok(text(&fs::read(path)?)?.into_owned())
+}
+
+/// Reads a file as [`decode`] does. Use it for sources and pages that are only shown, and for logs that may end inside a character.
 ///
 /// # Errors
 ///
 /// The file cannot be read.
-pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
+pub fn read_lossy(path: impl AsRef<Path>) -> io::Result<String> {
     Ok(decode(&fs::read(path)?).into_owned())
 }
 
-/// Reads a stream to its end, as [`decode`] does.
+/// Reads a stream to its end, as [`text`] does.
 ///
 /// # Errors
 ///
-/// The stream cannot be read.
+/// The stream cannot be read, or has another encoding.
 pub fn read_all(mut stream: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes)?;
-    Ok(decode(&bytes).into_owned())
+    Ok(text(&bytes)?.into_owned())
 }
 
-/// Decodes UTF-8 or UTF-16, drops a byte order mark, and turns line ends into `\n`. Bytes that are invalid in UTF-8 are read as
-/// Windows-1252, which covers Latin-1. Plain UTF-8 is not copied.
+/// Decodes UTF-8, or UTF-16 with a byte order mark, and turns CRLF into `\n`. Invalid bytes become replacement characters.
 pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
-    let text = match bytes {
-        [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest),
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        // Without a mark, UTF-16 shows in the zero bytes of its first two characters.
-        [1..=255, 0, 1..=255, 0, ..] => utf16(bytes, u16::from_le_bytes),
-        [0, 1..=255, 0, 1..=255, ..] => utf16(bytes, u16::from_be_bytes),
-        _ => utf8(bytes),
-    };
-    if !text.contains('\r') {
-        return text;
-    }
-    // A lone CR ends a line only in a file without LF, such as Excel's "CSV (Macintosh)".
-    let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
-    text.replace(line_end, "\n").into()
+    let (text, ..) = encoding_rs::UTF_8.decode(bytes);
+    without_crlf(text)
 }
 
-fn utf8(bytes: &[u8]) -> Cow<'_, str> {
-    if let Ok(text) = str::from_utf8(bytes) {
-        return text.into();
+/// Decodes as [`decode`] does, but refuses any other encoding.
+///
+/// # Errors
+///
+/// The bytes are invalid, or have zeros, as UTF-16 without a mark does.
+pub fn text(bytes: &[u8]) -> io::Result<Cow<'_, str>> {
+    let (text, _, is_invalid) = encoding_rs::UTF_8.decode(bytes);
+    if is_invalid || text.contains('\0') {
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8; save it as UTF-8"));
     }
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().map(|byte| windows_1252(*byte)));
-    }
-    text.into()
+    Ok(without_crlf(text))
 }
 
-fn windows_1252(byte: u8) -> char {
-    /// The characters of 0x80 to 0x9f; all other bytes are their own code points.
-    const HIGH: &str = "€\u{fffd}‚ƒ„…†‡ˆ‰Š‹Œ\u{fffd}Ž\u{fffd}\u{fffd}‘’“”•–—˜™š›œ\u{fffd}žŸ";
-    match byte {
-        0x80..=0x9f => HIGH.chars().nth(usize::from(byte - 0x80)).unwrap_or(char::REPLACEMENT_CHARACTER),
-        _ => byte.into(),
-    }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Cow<'static, str> {
-    let units = bytes.as_chunks().0.iter().map(|pair| unit(*pair));
-    char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect()
+fn without_crlf(text: Cow<'_, str>) -> Cow<'_, str> {
+    if text.contains('\r') { text.replace("\r\n", "\n").into() } else { text }
 }
 
 /// Escapes the characters that a terminal would obey: control codes other than newline and tab, and overrides of the text's
@@ -118,20 +107,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_encoding_and_line_end_gives_the_same_text() {
-        let text = "Zoë;€ 🦀\nsecond\n";
-        for mark in ["", "\u{feff}"] {
-            for line_end in ["\n", "\r\n", "\r"] {
-                let saved = format!("{mark}{}", text.replace('\n', line_end));
-                let little = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
-                let big = saved.encode_utf16().flat_map(u16::to_be_bytes).collect();
-                for bytes in [saved.into_bytes(), little, big] {
-                    assert_eq!(decode(&bytes), text, "{bytes:?}");
-                }
+    fn utf_8_and_marked_utf_16_give_the_same_text() {
+        let clean = "Zoë;€ 🦀\nsecond\n";
+        for line_end in ["\n", "\r\n"] {
+            let plain = clean.replace('\n', line_end);
+            let marked = format!("\u{feff}{plain}");
+            let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [plain.into_bytes(), marked.into_bytes(), little, big] {
+                assert_eq!([text(&bytes).unwrap(), decode(&bytes)], [clean; 2], "{bytes:?}");
             }
         }
-        assert_eq!(decode(b"Zo\xeb \x80 \x92\x9f"), "Zoë € ’Ÿ");
-        assert!(matches!(decode(text.as_bytes()), Cow::Borrowed(_)));
+    }
+
+    #[test]
+    fn other_encodings_are_never_guessed() {
+        assert!(text(b"Zo\xeb").is_err() && text(b"Z\0o\0").is_err());
+        assert_eq!(decode(b"Zo\xeb"), "Zo\u{fffd}");
     }
 
     #[test]

@@ -99,7 +99,7 @@ impl Workspace {
 
     /// The title of a lab: the first heading of its README.
     pub fn about(&self, lab: &str) -> Option<String> {
-        let readme = portable::read_text(self.root.join("labs").join(lab).join("README.md")).ok()?;
+        let readme = portable::read_lossy(self.root.join("labs").join(lab).join("README.md")).ok()?;
         let heading = readme.lines().find_map(|line| line.strip_prefix("# "))?;
         Some(heading.trim().to_owned())
     }

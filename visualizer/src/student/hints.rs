@@ -47,7 +47,7 @@ impl Failing<'_> {
         let lab = &self.run.lab;
         let pages = [format!("labs/{lab}/docs/{}.md", self.suite), format!("labs/{lab}/README.md")];
         pages.into_iter().find_map(|page| {
-            let text = portable::read_text(self.root.join(&page)).ok()?;
+            let text = portable::read_lossy(self.root.join(&page)).ok()?;
             Some((page, text))
         })
     }
@@ -104,7 +104,7 @@ impl Failing<'_> {
         // The tables of symptoms: of the lab, and of all labs.
         let of_lab = |page: &str| format!("labs/{}/{page}", self.run.lab);
         for page in [of_lab("docs/properties.md"), of_lab("README.md"), "README.md".to_owned()] {
-            let Ok(text) = portable::read_text(self.root.join(&page)) else { continue };
+            let Ok(text) = portable::read_lossy(self.root.join(&page)) else { continue };
             for (sign, advice) in text.lines().filter_map(row) {
                 let names = codes(sign, "`", "`").chain(codes(sign, "*", "*"));
                 if self.says(names) {
@@ -318,7 +318,7 @@ mod tests {
     fn symptoms_name_tests_that_their_page_lists() {
         let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../labs/raft/docs");
         for part in 1..=8 {
-            let Ok(page) = portable::read_text(labs.join(format!("part{part}.md"))) else { continue };
+            let Ok(page) = portable::read_lossy(labs.join(format!("part{part}.md"))) else { continue };
             let all = symptoms(&page);
             assert!(all.iter().all(|symptom| !symptom.body.is_empty()), "{all:?}");
             for symptom in &all {

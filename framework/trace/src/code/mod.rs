@@ -40,8 +40,7 @@ pub fn source_path(root: &Path, file: &str) -> Option<PathBuf> {
 
 /// Reads the file at a [`source_path`].
 pub fn source(root: &Path, file: &str) -> Option<String> {
-    let text = fs::read_to_string(source_path(root, file)?).ok()?;
-    Some(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+    portable::read_lossy(source_path(root, file)?).ok()
 }
 
 /// Returns the digest of a [`source`].
