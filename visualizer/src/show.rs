@@ -144,7 +144,7 @@ pub(crate) fn view(
 ) -> ExitCode {
     session.opening = messages.to_vec();
     let workspace = shell::Workspace::find(&console.here).ok();
-    session.notebook.folder = workspace.as_ref().map(shell::Workspace::traces);
+    session.notebook.folder = workspace.as_ref().map(|workspace| workspace.root.join("saved-traces"));
     session.source.root = workspace.map(|workspace| workspace.root);
     session.notebook.author =
         matches.get_one::<String>("author").map(|name| name.chars().take(60).collect()).unwrap_or_default();

@@ -106,6 +106,13 @@ impl Demo {
         process: &Process,
         console: &mut Console<'_>,
     ) -> ExitCode {
+        if let Some(Err(error)) =
+            path.as_ref().map(|path| TraceFile::check_destination(&console.here.join(path)))
+        {
+            console.error(error);
+            return ExitCode::BadFile;
+        }
+
         self.settings.cancel = process.cancel.clone();
         self.settings.supervision = process.supervision;
         let (results, mut trace) = match self.find() {

@@ -96,7 +96,7 @@ fn add_lines(
     let (executed, effects) = executed::executed(trace, &suspects, root, tools)?;
     code::add_executed(trace, &executed, root);
     saved
-        .map(|path| trace.save(path))
+        .map(|path| trace.save_with(path, portable::output::edit))
         .transpose()
         .map_err(|error| (ExitCode::Internal, error.to_string()))?;
     Ok(effects)

@@ -8,6 +8,7 @@ use std::{fs, process};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
+use portable::output;
 use shell::{Console, ExitCode, Problem, Workspace};
 use trace::{code, text};
 
@@ -37,6 +38,12 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
             format!("unknown suite `{unknown}`; the suites are the files in `tests`"),
         ));
     }
+    let named = matches.get_one::<PathBuf>("lcov").map(|path| console.here.join(path));
+    if let Some(path) = &named {
+        output::check(path)
+            .map_err(|error| (ExitCode::BadFile, format!("cannot write `{}`: {error}", path.display())))?;
+    }
+
     let (mut counts, mut lines) = (Counts::new(), Vec::new());
     for suite in words("suite") {
         let written = console.print(&[format!("running {suite} with coverage counters, which is slower")]);
@@ -45,9 +52,9 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
             lines.push(format!("some tests of {suite} fail, and a failing test reaches less"));
         }
     }
-    let default = || root.join(FOLDER).join("lcov.info");
-    let path = matches.get_one::<PathBuf>("lcov").map_or_else(default, |path| console.here.join(path));
-    fs::write(&path, lcov(&counts)).map_err(internal(&format!("write `{}`", path.display())))?;
+    let path = named.unwrap_or_else(|| root.join(FOLDER).join("lcov.info"));
+    output::write_over(&path, lcov(&counts).as_bytes())
+        .map_err(internal(&format!("write `{}`", path.display())))?;
     lines.splice(..0, unreached(&counts, &root, console.width));
     lines.push(format!("lcov: {}", console.relative(&path)));
     let written = console.print(&lines);

@@ -1,10 +1,11 @@
 //! `cargo lab export`: writes a saved trace in another format, to a file or to the standard output.
 
-use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValue;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+use portable::output;
 use shell::Console;
 use shell::ExitCode;
 use trace::TraceFile;
@@ -59,9 +60,20 @@ pub(crate) fn definition() -> Command {
                 .action(ArgAction::SetTrue)
                 .help("Omit the authors of notes, the search command, and source files"),
         )
-        .arg(file("source").long("source").value_name("DIR").help("The workspace whose source files the page shows, including solutions"))
-.arg(Arg::new("no-source").long("no-source").action(ArgAction::SetTrue).conflicts_with("source").help("Omit the source files from the page"))
-.arg(
+        .arg(
+            file("source")
+                .long("source")
+                .value_name("DIR")
+                .help("Put the source files that the steps ran into the page, from this workspace: `--source .`"),
+        )
+        .arg(
+            Arg::new("solutions")
+                .long("solutions")
+                .action(ArgAction::SetTrue)
+                .requires("source")
+                .help("Also those that are marked as solutions"),
+        )
+        .arg(
             file("output")
                 .short('o')
                 .long("output")
@@ -130,16 +142,15 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             }
         }
     }
-    let files = match (matches.get_one::<PathBuf>("source"), shell::Workspace::find(&console.here)) {
-        (Some(root), _) if !console.here.join(root).is_dir() => {
+    let files = match matches.get_one::<PathBuf>("source") {
+        Some(root) if !console.here.join(root).is_dir() => {
             console.error(format_args!("`{}` is not a folder", root.display()));
             return ExitCode::Usage;
         }
-        _ if format != Format::Html || cut.anonymous || matches.get_flag("no-source") => source::Files::new(),
-        (Some(root), _) => source::files(&model, &console.here.join(root), true),
-        (None, found) => {
-            found.map(|workspace| source::files(&model, &workspace.root, false)).unwrap_or_default()
+        Some(root) if format == Format::Html && !cut.anonymous => {
+            source::files(&model, &console.here.join(root), matches.get_flag("solutions"))
         }
+        _ => source::Files::new(),
     };
     let text = match export_with(&model, &name, format, &watches, &files) {
         Ok(text) => text,
@@ -168,11 +179,11 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             .error(format_args!("`{}` is the trace itself; give another file after `-o`", output.display()));
         return ExitCode::Usage;
     }
-    if let Err(error) = fs::write(&to, text) {
+    if let Err(error) = output::write(&to, text.as_bytes()) {
         console.error(format_args!("cannot write `{}`: {error}", output.display()));
-        return ExitCode::Internal;
+        return if error.kind() == ErrorKind::AlreadyExists { ExitCode::BadFile } else { ExitCode::Internal };
     }
-    let code = if files.is_empty() { "" } else { ", with your source code; `--no-source` leaves it out" };
+    let code = if files.is_empty() { "" } else { ", with source code" };
     let written = console.print(&[format!("wrote {}{code}", output.display())]);
     console.written(written, ExitCode::Success)
 }

@@ -1,7 +1,10 @@
 //! The notes, bookmarks and watches of a person, and saving them.
 
-use std::path::PathBuf;
+use std::fs;
+use std::path::{Path, PathBuf};
 
+use portable::os::files::canonical;
+use portable::output;
 use trace::file::{Mark, Note};
 use trace::model::Model;
 use trace::model::expression::Expression;
@@ -19,8 +22,10 @@ const WATCHES_MAX: usize = 50;
 pub struct Notebook {
     /// The file, if there is one.
     pub path: Option<PathBuf>,
-    /// The folder in which branches are saved by default.
+    /// The folder in which branches are saved by default, and so are notes on a trace that `cargo clean` would delete.
     pub folder: Option<PathBuf>,
+    /// The files that this session has saved.
+    saved: Vec<PathBuf>,
     /// The name under which notes are written.
     pub author: String,
     /// The watched expressions.
@@ -112,11 +117,25 @@ impl Session {
         let watches = self.notebook.watches.iter().map(|watch| watch.text().to_owned());
         self.model.people().view.watch = watches.collect();
         let own = self.live.as_ref().map_or(&self.notebook.path, |live| &live.tree.branch().saved_as);
-        let replaced =
-            if path.exists() && own.as_ref() != Some(&path) { ", replacing that file" } else { "" };
-        let saved =
-            if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
+        let is_other = |other: &PathBuf| canonical(other).ok() != canonical(&path).ok();
+        let replaced = if path.exists() && own.iter().all(is_other) { ", replacing that file" } else { "" };
+        let is_foreign = own.iter().chain(&self.notebook.saved).all(is_other);
+
+        // The file is not recorded as an output: it is a person's work, which no search may replace.
+        let write = |path: &Path, json: &[u8]| {
+            if is_foreign && fs::read(path).ok().as_deref() != Some(json) {
+                output::check(path)?;
+            }
+            output::replace(path, json)
+        };
+        let saved = if self.is_live() {
+            self.branch_file().save_with(&path, write)
+        } else {
+            self.model.saved().save_with(&path, write)
+        };
         saved.map_err(|error| error.to_string())?;
+        self.notebook.saved.push(path.clone());
+
         self.notebook.unsaved_steps = self.live.as_mut().is_some_and(|live| {
             live.tree.save_as(&path);
             live.tree.branches().iter().any(|branch| branch.is_unsaved)
@@ -134,20 +153,27 @@ impl Session {
         Ok(Done::message(format!("saved as {}{replaced}{}", path.display(), left.unwrap_or_default())))
     }
 
-    /// The file of the trace; of a branch, one in the folder of traces with its name.
+    /// The file of the trace, unless that is a build output. Otherwise a new one, with the name of any branch.
     fn usual_path(&self) -> Option<PathBuf> {
-        if !self.is_live() {
-            return self.notebook.path.clone();
+        let Notebook { path, folder, saved, .. } = &self.notebook;
+        if !self.is_live() && !path.as_deref().is_some_and(output::is_in_target) {
+            return path.clone();
         }
-        let harmless = |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
-        let branch: String = self.model.branch().chars().map(harmless).collect();
-        let folder = self.notebook.folder.as_ref()?;
-        let stem = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str());
-        let stem = stem.unwrap_or(&self.model.file().origin.lab);
+
+        let stem = path.as_ref().and_then(|path| path.file_stem()?.to_str());
+        let mut stem = stem.unwrap_or(&self.model.file().origin.lab).to_owned();
+        let mut own = saved.last();
+        if let Some(live) = &self.live {
+            let harmless =
+                |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
+            stem.extend(['-'].into_iter().chain(self.model.branch().chars().map(harmless)));
+            own = live.tree.branch().saved_as.as_ref();
+        }
+
         // Every session has a branch `main`, and soon one called `main.1`.
+        let folder = folder.as_ref()?;
         let suffixes = [String::new()].into_iter().chain((2..).map(|number: u32| format!("-{number}")));
-        let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}-{branch}{suffix}.json")));
-        let own = self.live.as_ref()?.tree.branch().saved_as.as_ref();
+        let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}{suffix}.json")));
         paths.find(|path| own == Some(path) || !path.exists())
     }
 }

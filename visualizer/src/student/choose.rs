@@ -51,7 +51,7 @@ fn choose(here: &Path, wanted: Option<&str>) -> Result<Vec<String>, String> {
                 continue;
             }
             if chosen != choice.current() {
-                fs::write(&file, choice.switched_to(chosen))
+                portable::output::edit(&file, choice.switched_to(chosen).as_bytes())
                     .map_err(|error| format!("cannot write `{path}`: {error}"))?;
             }
             let is_unpaid = chosen == Choice::IDEAL && !choice.ideal_earns_points();

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use format::{Files, GradedTree, Handout, HandoutError, LastRun, Results, SubmissionInfo, is_graded};
+use portable::output;
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::{bytes, counted};
 use zip::write::SimpleFileOptions;
@@ -96,8 +97,15 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return ExitCode::Usage;
         }
     };
-    let out = matches.get_one::<PathBuf>("out").map(|out| console.here.join(out));
-    let out = out.unwrap_or_else(|| workspace.root.join(ARCHIVE));
+    let named = matches.get_one::<PathBuf>("out").map(|out| console.here.join(out));
+    if let Some(path) = &named
+        && let Err(error) = output::check(path)
+    {
+        console.error(SubmitError::Unwritable { path: path.display().to_string(), error });
+        return ExitCode::BadFile;
+    }
+
+    let out = named.unwrap_or_else(|| workspace.root.join(ARCHIVE));
     let check = !matches.get_flag("no-check");
     if check && console.progress {
         let _closed = writeln!(console.err, "compiling your files as the graders will …");
@@ -150,10 +158,15 @@ fn pack(root: &Path, out: &Path, check: bool) -> Result<(usize, Vec<String>), Su
         content: tree.hash(),
         runs: handout.suites.iter().filter_map(|suite| last_run(root, suite, &submission.changed)).collect(),
     };
-    let archive =
-        zip(&tree.taken, &about).and_then(|archive| fs::write(out, &archive).map(|()| archive.len()));
-    let size = archive.map_err(|error| SubmitError::Unwritable { path: out.display().to_string(), error })?;
-    Ok((size, [report(root, &handout, &tree, &about), differences(&submission, &tree)].concat()))
+    let unwritable = |error| SubmitError::Unwritable { path: out.display().to_string(), error };
+    let archive = zip(&tree.taken, &about).map_err(unwritable)?;
+    let kept = output::write_over(out, &archive).map_err(unwritable)?;
+
+    let mut lines = [report(root, &handout, &tree, &about), differences(&submission, &tree)].concat();
+    if let Some(name) = kept.as_deref().and_then(Path::file_name) {
+        lines.push(format!("the file that had the archive's name is now {}", name.display()));
+    }
+    Ok((archive.len(), lines))
 }
 
 fn report(root: &Path, handout: &Handout, tree: &GradedTree, about: &SubmissionInfo) -> Vec<String> {

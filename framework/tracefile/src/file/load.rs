@@ -2,10 +2,11 @@
 //! is executed.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use portable::output;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -172,12 +173,23 @@ impl TraceFile {
         Ok(trace)
     }
 
-    /// Writes the file as a whole or not at all, and creates missing folders.
+    /// Writes the file as a whole or not at all, and creates missing folders. It replaces only an unchanged file that it has written:
+    /// any other, such as a trace with notes, is renamed from `NAME.json` to `NAME.kept.json`.
     ///
     /// # Errors
     ///
     /// The file cannot be written, or is larger than [`load`](Self::load) would read.
     pub fn save(&self, path: &Path) -> Result<(), TraceFileError> {
+        self.save_with(path, |path, json| output::write_over(path, json).map(drop))
+    }
+
+    /// Like [`save`](Self::save), but with another function of `portable::output`.
+    #[doc(hidden)]
+    pub fn save_with(
+        &self,
+        path: &Path,
+        write: impl FnOnce(&Path, &[u8]) -> io::Result<()>,
+    ) -> Result<(), TraceFileError> {
         let write_error = |source| TraceFileError::Write { path: path.to_owned(), source };
         self.check().map_err(|error| write_error(io::Error::other(error)))?;
         let mut json = serde_json::to_vec(self).map_err(|error| write_error(error.into()))?;
@@ -185,18 +197,18 @@ impl TraceFile {
         if json.len() as u64 > SIZE_MAX {
             return Err(TraceFileError::TooLarge { path: path.to_owned(), size: json.len() as u64 });
         }
-        let name = path.file_name().ok_or_else(|| write_error(io::ErrorKind::InvalidFilename.into()))?;
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        fs::create_dir_all(folder).map_err(write_error)?;
-        // Two searches may write to the same path at the same time.
-        let temporary = folder.join(format!(".{}.{}", name.to_string_lossy(), std::process::id()));
-        let written = File::create(&temporary)
-            .and_then(|mut file| file.write_all(&json))
-            .and_then(|()| portable::os::files::replace(&temporary, path));
-        if written.is_err() {
-            let _best_effort = fs::remove_file(&temporary);
+        write(path, &json).map_err(write_error)
+    }
+
+    /// Refuses a path that the user has named for a trace, if something other than a trace is there.
+    #[doc(hidden)]
+    pub fn check_destination(path: &Path) -> Result<(), TraceFileError> {
+        match output::check(path) {
+            Err(source) if Self::load(path).is_err() => {
+                Err(TraceFileError::Write { path: path.to_owned(), source })
+            }
+            _ => Ok(()),
         }
-        written.map_err(write_error)
     }
 
     /// Checks that the file is consistent; the error names the problem.

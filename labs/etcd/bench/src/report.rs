@@ -161,5 +161,5 @@ pub(crate) fn save(
         Some("svg") => svg(),
         _ => return Err(io::Error::other("the name has to end with `.csv`, `.json` or `.svg`")),
     };
-    fs::write(path, text)
+    portable::output::write(path, text.as_bytes())
 }

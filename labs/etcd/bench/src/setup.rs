@@ -53,7 +53,11 @@ fn file(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     let is_known =
         path.extension().is_some_and(|ending| ["csv", "json", "svg"].iter().any(|known| ending == *known));
-    if is_known { Ok(path) } else { Err("the name has to end with `.csv`, `.json` or `.svg`".to_owned()) }
+    if !is_known {
+        return Err("the name has to end with `.csv`, `.json` or `.svg`".to_owned());
+    }
+    portable::output::check(&path).map_err(|error| error.to_string())?;
+    Ok(path)
 }
 
 /// The program of the lab. `cargo lab bench` builds it beside this one.

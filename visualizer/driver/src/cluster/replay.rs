@@ -77,6 +77,11 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
 
 pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<ExitCode, Problem> {
     let request = request(args)?;
+    if let Some(path) = &request.trace {
+        TraceFile::check_destination(&console.here.join(path))
+            .map_err(|error| Problem::BadFile(error.to_string()))?;
+    }
+
     let (run, begun) = (console.here.join(&request.run), Instant::now());
     let replayed = replay::header(&run).and_then(|header| {
         let scenario = set_up::scenario(lab, &header.options)

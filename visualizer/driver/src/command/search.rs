@@ -6,6 +6,7 @@ use framework::testing::{Lab, Tracked};
 use search::{Disk, DiskError, QueryError, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
+use trace::TraceFile;
 use trace::titles::Names;
 
 use super::auto::Systems;
@@ -23,6 +24,13 @@ pub(super) fn run(
     console: &mut Console<'_>,
     found: &mut Vec<Found>,
 ) -> ExitCode {
+    if let Some(Err(error)) =
+        request.trace.as_ref().map(|path| TraceFile::check_destination(&console.here.join(path)))
+    {
+        console.error(error);
+        return ExitCode::BadFile;
+    }
+
     let supervision = job.query.settings.supervision;
     let is_repeated = is_repeated(supervision);
     if let Some(disk) = job.query.disk.take() {

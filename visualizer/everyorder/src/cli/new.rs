@@ -158,7 +158,7 @@ fn create(folder: &Path, name: &str, source: &Source, template: &Template) -> io
     }
     let files = [
         ("Cargo.toml", &*manifest),
-        (".gitignore", "/target\n"),
+        (".gitignore", "/target\n.everyorder-written\n"),
         ("src/main.rs", main),
         ("src/protocol.rs", &protocol),
     ];
