@@ -40,7 +40,7 @@ fn update(options: &Options) -> Result<Vec<String>> {
 
 /// Makes a handout with the labs and parts of a copy, and with dependencies where the copy has its own and needs others.
 fn make(copy: &Path, source: &Path, to: &Path) -> Result<()> {
-    let handout = generate::build(source, &description::selection(&Handout::read(copy)?))?;
+    let handout = generate::for_students(source, &description::selection(&Handout::read(copy)?))?;
     handout.tree.write(to)?;
     if is_vendored(copy) && !vendor_serves(copy, handout.tree.text("Cargo.lock")?) {
         generate::vendor(to).context(
@@ -103,8 +103,8 @@ mod tests {
         insta::assert_snapshot!(update(copy, course), @"
         4 files written, 1 removed
         still as it was handed out, so renewed: labs/echo/src/tally.rs
-        replaced although you changed it: tests/echo.rs (your versions are in target/handout-update/yours)
-        yours, and it stays: labs/echo/src/server.rs; the course changed its skeleton, the new one is target/handout-update/skeletons/labs/echo/src/server.rs
+        replaced although you changed it: tests/echo.rs (your versions are in .set-aside/yours)
+        yours, and it stays: labs/echo/src/server.rs; the course changed its skeleton, the new one is .set-aside/skeletons/labs/echo/src/server.rs
         new in 2026.2:
           The second test asks for more.
         GRADING CHANGES: tests/echo.rs
@@ -115,8 +115,8 @@ mod tests {
         assert_eq!(read("notes.md"), "mine\n");
         assert!(read("labs/echo/src/tally.rs").contains("please count"), "an untouched skeleton is renewed");
         assert!(read("tests/echo.rs").contains("points: 25.0") && !read("tests/echo.rs").contains("1000"));
-        assert!(read("target/handout-update/yours/tests/echo.rs").contains("points: 1000.0"));
-        assert!(read("target/handout-update/skeletons/labs/echo/src/server.rs").contains("please answer"));
+        assert!(read(".set-aside/yours/tests/echo.rs").contains("points: 1000.0"));
+        assert!(read(".set-aside/skeletons/labs/echo/src/server.rs").contains("please answer"));
         assert!(!copy.join("labs/echo/README.md").exists());
 
         // Everything of the course is now as in a fresh handout, and a second update does nothing.

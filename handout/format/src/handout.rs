@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::choice::Choice;
 use crate::graded::other_layout;
 use crate::hash::hash;
 use crate::vendor::without_vendored;
@@ -118,6 +119,11 @@ pub(crate) fn is_own_test(path: &str) -> bool {
     path.starts_with("labs/") && path.split('/').nth(2) == Some("examples")
 }
 
+/// Returns whether a file of the course is one that students fill in: their own tests, or a design page.
+pub(crate) fn is_filled_in(path: &str) -> bool {
+    is_own_test(path) || path.starts_with("labs/") && path.ends_with("/docs/design.md")
+}
+
 /// Returns a file as the course made it, if it has this hash apart from encoding, line ends and vendored dependencies.
 pub(crate) fn original(path: &str, bytes: &[u8], expected: &str) -> Option<Vec<u8>> {
     let fitting = |bytes: &[u8]| {
@@ -193,6 +199,16 @@ impl Handout {
     /// Returns whether a file of the course is still as it was handed out.
     pub fn is_unchanged(&self, path: &str, bytes: &[u8]) -> bool {
         self.course_files.get(path).is_some_and(|expected| original(path, bytes, expected).is_some())
+    }
+
+    /// Returns whether any file is as it was handed out, apart from a [`Choice`].
+    pub fn is_untouched(&self, path: &str, bytes: &[u8]) -> bool {
+        let Some(before) = self.course_files.get(path).or_else(|| self.student_files.get(path)) else {
+            return false;
+        };
+        let only_chosen =
+            |choice: Choice| choice.labs().any(|lab| hash(choice.switched_to(lab).as_bytes()) == *before);
+        original(path, bytes, before).is_some() || Choice::of(path, bytes).is_some_and(only_chosen)
     }
 
     /// Returns the students' files that were changed or deleted in a copy.

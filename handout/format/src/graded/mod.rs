@@ -58,8 +58,12 @@ impl GradedTree {
         let mut tree = Self::default();
         let copy = modules::respelled(course, copy, &mut tree.notes);
         for (path, bytes) in copy.iter().filter(|(path, _)| handout.may_be_students(path) && is_plain(path)) {
-            let is_utf8 = str::from_utf8(bytes).is_ok() && !bytes.contains(&0);
-            let bytes = if is_utf8 { bytes.clone() } else { portable::decode(bytes).as_bytes().to_vec() };
+            // Decoding changes the line ends, and with them the hash.
+            let bytes = if str::from_utf8(bytes).is_ok() {
+                bytes.clone()
+            } else {
+                portable::decode(bytes).as_bytes().to_vec()
+            };
             if !handout.is_skeleton(path, &bytes) {
                 tree.labs.extend(lab_of(path).map(str::to_owned));
             }

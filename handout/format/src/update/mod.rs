@@ -13,11 +13,13 @@ use std::path::{Component, Path, PathBuf};
 use crate::choice::Choice;
 use crate::graded::{self, lab_of, modules};
 use crate::handout::{Handout, HandoutError, original};
+use crate::paths::paths_below;
 use crate::vendor;
 
 pub use news::{CHANGES, sections};
 use plan::Plan;
 use portable::os::files::{is_executable, set_mode};
+use portable::output;
 
 /// The reason for a copy to stay as it is.
 #[derive(Debug, thiserror::Error)]
@@ -116,7 +118,10 @@ impl Update {
         let mut files = read_files(new, &handout)?;
         self.keep_choices(&handout, &mut files);
         let kept = self.keep_modules(&old, &handout, &mut files);
-        let plan = Plan::new(&self.copy, &old, &handout, &files, kept);
+        let mut plan = Plan::new(&self.copy, &old, &handout, &files, kept)?;
+        if vendor::brought_along(new).is_some() {
+            plan.replace_dependencies(&self.copy)?;
+        }
         if !dry_run {
             plan.carry_out(&self.copy, &files, &self.dependencies(new, &files)?)?;
         }
@@ -143,7 +148,9 @@ impl Update {
             files.iter().map(|(path, file)| (path.clone(), file.bytes.clone())).collect();
         let mut own = graded::Files::new();
         for lab in &new.labs {
-            list(&self.copy, &format!("labs/{lab}/src"), &mut own);
+            let folder = format!("labs/{lab}/src");
+            let paths = paths_below(&self.copy.join(&folder), &|_| false).unwrap_or_default();
+            own.extend(paths.into_iter().map(|path| (format!("{folder}/{path}"), Vec::new())));
         }
         own.retain(|path, _| old.may_be_students(path) && new.may_be_students(path));
 
@@ -210,25 +217,10 @@ fn read_files(root: &Path, handout: &Handout) -> Result<Files, UpdateError> {
     Ok(files)
 }
 
-/// Adds the paths of the files below a folder of a copy, without their contents.
-fn list(copy: &Path, folder: &str, files: &mut graded::Files) {
-    for entry in fs::read_dir(copy.join(folder)).into_iter().flatten().flatten() {
-        let path = format!("{folder}/{}", entry.file_name().display());
-        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            list(copy, &path, files);
-        } else {
-            files.insert(path, Vec::new());
-        }
-    }
-}
-
 /// Writes a file below a folder.
 fn write(root: &Path, path: &str, file: &NewFile) -> Result<(), UpdateError> {
     let place = root.join(path);
-    if let Some(folder) = place.parent() {
-        fs::create_dir_all(folder).map_err(at("make", folder))?;
-    }
-    fs::write(&place, &file.bytes).map_err(at("write", &place))?;
+    output::replace(&place, &file.bytes).map_err(at("write", &place))?;
     set_mode(&place, if file.executable { 0o755 } else { 0o644 }).map_err(at("write", &place))
 }
 

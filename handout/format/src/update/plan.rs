@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use portable::output;
+
 use super::news::{CHANGES, news};
 use super::{Dependencies, Files, NewFile, UpdateError, at, write};
-use crate::choice::Choice;
-use crate::handout::{Handout, is_graded, is_own_test, original};
+use crate::handout::{Handout, is_filled_in, is_graded, original};
 use crate::hash::hash;
+use crate::paths::{paths_below, remove_empty_folders};
 use crate::vendor::{self, SETTINGS, VENDORED};
 
 /// The folder that keeps replaced files which the student had changed, and new skeletons of files that the student has changed.
-const ASIDE: &str = "target/handout-update";
+/// It is hidden, so that graders do not take it for a second copy of a lab.
+const ASIDE: &str = ".set-aside";
 
 /// A step for one file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +36,8 @@ enum Step {
 #[derive(Debug)]
 pub(super) struct Plan {
     steps: Vec<Step>,
+    /// The student's changes to dependencies that are replaced.
+    vendored: Vec<String>,
     /// The student's declarations of modules that stay in files of the course.
     kept: BTreeMap<String, String>,
     /// Files that decide on points and differ between the versions; `None` if grading stays the same.
@@ -50,7 +55,7 @@ impl Plan {
         new: &Handout,
         files: &Files,
         kept: BTreeMap<String, String>,
-    ) -> Self {
+    ) -> Result<Self, UpdateError> {
         let both = old.course_files.keys().chain(new.course_files.keys());
         let differs = |path: &&String| old.course_files.get(*path) != new.course_files.get(*path);
         let grading = (old.edition.grading_hash != new.edition.grading_hash).then(|| {
@@ -60,17 +65,25 @@ impl Plan {
             grading.dedup();
             grading
         });
-        let old_changes = portable::read_text(copy.join(CHANGES)).ok();
+        let old_changes = portable::read_lossy(copy.join(CHANGES)).ok();
         let news = files
             .get(CHANGES)
             .map(|file| news(old_changes.as_deref(), &String::from_utf8_lossy(&file.bytes)));
-        Self {
-            steps: steps(copy, old, new, files),
+        Ok(Self {
+            steps: steps(copy, old, new, files)?,
+            vendored: Vec::new(),
             kept,
             grading,
             without: old.labs.iter().filter(|lab| !new.labs.contains(lab)).cloned().collect(),
             news: news.unwrap_or_default(),
-        }
+        })
+    }
+
+    /// Plans to keep what the student has changed in the vendored dependencies, since others take their place.
+    pub(super) fn replace_dependencies(&mut self, copy: &Path) -> Result<(), UpdateError> {
+        self.vendored = vendor::edits_of_vendored(copy).map_err(at("read", &copy.join(vendor::FOLDER)))?;
+        self.vendored.retain(|path| !self.steps.contains(&Step::Replace(path.clone())));
+        Ok(())
     }
 
     /// Carries the update out. `HANDOUT.json` is written last: an update that was interrupted is completed by running it again.
@@ -80,6 +93,15 @@ impl Plan {
         files: &Files,
         dependencies: &Dependencies,
     ) -> Result<(), UpdateError> {
+        let aside = copy.join(ASIDE);
+        let replaced = self.steps.iter().filter_map(|step| match step {
+            Step::Replace(path) => Some(path),
+            _ => None,
+        });
+        for path in replaced.chain(&self.vendored) {
+            keep(&copy.join(path), &aside.join("yours").join(path))?;
+        }
+
         let settings = match dependencies {
             Dependencies::AsBefore => vendor::added_settings(copy).filter(|_| vendor::is_vendored(copy)),
             Dependencies::Vendored { folder, settings } => {
@@ -87,23 +109,26 @@ impl Plan {
                 Some(settings.clone())
             }
         };
-        let aside = copy.join(ASIDE);
-        // Skeletons of an earlier update are outdated now.
-        let _not_there = fs::remove_dir_all(aside.join("skeletons"));
-        let new = |root: &Path, path: &String| files.get(path).map_or(Ok(()), |file| write(root, path, file));
+        let skeletons = aside.join("skeletons");
+        remove_outdated(&skeletons)?;
         for step in &self.steps {
-            match step {
-                Step::Write(path) | Step::Renew(path) => new(copy, path)?,
-                Step::Keep(path) => new(&aside.join("skeletons"), path)?,
-                Step::Remove(path) => {
-                    let place = copy.join(path);
-                    fs::remove_file(&place).map_err(at("remove", &place))?;
+            let (Step::Write(path)
+            | Step::Renew(path)
+            | Step::Replace(path)
+            | Step::Remove(path)
+            | Step::Keep(path)) = step;
+            match (step, files.get(path)) {
+                (Step::Keep(_), Some(file)) => {
+                    let place = skeletons.join(path);
+                    output::write_over(&place, &file.bytes).map_err(at("write", &place))?;
                 }
-                Step::Replace(path) => {
+                (_, Some(file)) if path == SETTINGS => {
+                    write(copy, path, &with_settings(file, settings.as_deref()))?
+                }
+                (_, Some(file)) => write(copy, path, file)?,
+                (_, None) => {
                     let place = copy.join(path);
-                    keep(&place, &aside.join("yours").join(path))?;
                     fs::remove_file(&place).map_err(at("remove", &place))?;
-                    new(copy, path)?;
                 }
             }
         }
@@ -112,11 +137,11 @@ impl Plan {
                 remove_empty_folders(copy, path);
             }
         }
-        if let (Some(settings), Some(file)) = (settings, files.get(SETTINGS)) {
-            let bytes = [&file.bytes, VENDORED.as_bytes(), settings.as_bytes()].concat();
-            write(copy, SETTINGS, &NewFile { bytes, executable: false })?;
+
+        if let Some(file) = files.get(SETTINGS).filter(|_| settings.is_some()) {
+            write(copy, SETTINGS, &with_settings(file, settings.as_deref()))?;
         }
-        new(copy, &Handout::FILE.to_owned())
+        write(copy, Handout::FILE, &files[Handout::FILE])
     }
 
     /// Returns what was done, or would be, in lines.
@@ -143,6 +168,9 @@ impl Plan {
                  {ASIDE}/skeletons/{path}"
             )),
         }));
+        lines.extend(self.vendored.iter().map(|path| {
+            format!("replaced with the dependencies: {path} (your versions {will} {ASIDE}/yours)")
+        }));
         lines.extend(self.without.iter().map(|lab| {
             format!("the new version has no lab `{lab}`; what you wrote stays in labs/{lab}/src")
         }));
@@ -155,73 +183,78 @@ impl Plan {
     }
 }
 
-fn steps(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Vec<Step> {
-    let here = |path: &str| fs::read(copy.join(path)).ok();
+fn steps(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Result<Vec<Step>, UpdateError> {
+    let is_replaceable = |path: &str| {
+        let place = copy.join(path);
+        output::is_replaceable(&place, |here| old.is_untouched(path, here)).map_err(at("read", &place))
+    };
+
     let mut steps = Vec::new();
     for (path, file) in files.iter().filter(|(path, _)| *path != Handout::FILE) {
         let new_hash = hash(&file.bytes);
         let before = old.course_files.get(path).or_else(|| old.student_files.get(path));
-        let here = here(path);
-        let untouched =
-            here.as_ref().is_none_or(|here| before.is_some_and(|before| is_untouched(path, here, before)));
+        let here = fs::read(copy.join(path)).ok();
+        let is_free = is_replaceable(path)?;
         let step = if here.as_ref().is_some_and(|here| original(path, here, &new_hash).is_some()) {
             continue;
-        } else if new.student_files.contains_key(path) || is_own_test(path) {
-            match before {
+        } else if new.student_files.contains_key(path) || is_filled_in(path) {
+            match (before, here) {
                 // Deleted on purpose, or the skeleton is the same as before: nothing to report.
-                Some(before) if here.is_none() || *before == new_hash => continue,
-                None if here.is_none() => Step::Write,
-                _ if untouched => Step::Renew,
+                (Some(_), None) => continue,
+                (Some(before), _) if *before == new_hash => continue,
+                (None, None) if is_free => Step::Write,
+                (_, Some(here)) if is_free && !here.is_empty() => Step::Renew,
                 _ => Step::Keep,
             }
-        } else if untouched {
+        } else if is_free {
             Step::Write
+        } else if path.ends_with(".md") && before == Some(&new_hash) {
+            // The course has no news for this page, so the student's notes on it stay.
+            continue;
         } else {
             Step::Replace
         };
         steps.push(step(path.clone()));
     }
-    for (path, before) in old.course_files.iter().filter(|(path, _)| !files.contains_key(*path)) {
-        if let Some(here) = here(path) {
-            if is_untouched(path, &here, before) {
-                steps.push(Step::Remove(path.clone()));
-            } else if !is_own_test(path) {
-                steps.push(Step::Replace(path.clone()));
-            }
+
+    for path in old.course_files.keys().filter(|path| !files.contains_key(*path) && copy.join(path).is_file())
+    {
+        if is_replaceable(path)? {
+            steps.push(Step::Remove(path.clone()));
+        } else if !is_filled_in(path) {
+            steps.push(Step::Replace(path.clone()));
         }
     }
     steps.sort();
-    steps
+    Ok(steps)
 }
 
-/// Returns whether a file is as it was handed out, apart from a choice.
-fn is_untouched(path: &str, bytes: &[u8], before: &str) -> bool {
-    let only_chosen =
-        |choice: Choice| choice.labs().any(|lab| hash(choice.switched_to(lab).as_bytes()) == before);
-    original(path, bytes, before).is_some() || Choice::of(path, bytes).is_some_and(only_chosen)
+/// Returns cargo's settings with those for vendored dependencies, if there are any.
+fn with_settings(file: &NewFile, vendored: Option<&str>) -> NewFile {
+    let added = vendored.map(|settings| format!("{VENDORED}{settings}")).unwrap_or_default();
+    NewFile { bytes: [&file.bytes, added.as_bytes()].concat(), executable: false }
 }
 
-/// Removes the folders around a file that is gone, as far as they are empty.
-fn remove_empty_folders(copy: &Path, path: &str) {
-    for folder in Path::new(path).ancestors().skip(1) {
-        if folder.as_os_str().is_empty() || fs::remove_dir(copy.join(folder)).is_err() {
-            return;
-        }
+/// Removes the skeletons of an earlier update, unless the student has worked in them.
+fn remove_outdated(skeletons: &Path) -> Result<(), UpdateError> {
+    for path in paths_below(skeletons, &|_| false).map_err(at("read", skeletons))? {
+        let place = skeletons.join(path);
+        output::remove(&place).map_err(at("remove", &place))?;
     }
+    Ok(())
 }
 
 /// Copies a file without overwriting the one that an earlier update has kept there.
 fn keep(place: &Path, kept: &Path) -> Result<(), UpdateError> {
-    if let Some(folder) = kept.parent() {
-        fs::create_dir_all(folder).map_err(at("make", folder))?;
-    }
+    let bytes = fs::read(place).map_err(at("keep aside", place))?;
+
     let mut free = kept.to_owned();
     let mut number = 1;
-    while free.exists() {
+    while !output::is_replaceable(&free, |old| old == bytes).map_err(at("read", &free))? {
         number += 1;
         free = PathBuf::from(format!("{}.{number}", kept.display()));
     }
-    fs::copy(place, &free).map(drop).map_err(at("keep aside", place))
+    output::replace(&free, &bytes).map_err(at("keep aside", place))
 }
 
 /// Puts a folder in the place of another, if there is one. The other lies in the first one's place then.

@@ -89,18 +89,15 @@ fn the_courses_files_change_and_the_students_stay() {
     insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
     2 files written, 0 removed
     still as it was handed out, so renewed: labs/a/src/client.rs
-    replaced although you changed it: README.md (your versions are in target/handout-update/yours)
-    yours, and it stays: labs/a/src/server.rs; the course changed its skeleton, the new one is target/handout-update/skeletons/labs/a/src/server.rs
+    replaced although you changed it: README.md (your versions are in .set-aside/yours)
+    yours, and it stays: labs/a/src/server.rs; the course changed its skeleton, the new one is .set-aside/skeletons/labs/a/src/server.rs
     GRADING CHANGES: tests/a.rs
     ");
     let read = |path: &str| fs::read_to_string(copy.join(path)).unwrap();
     assert_eq!(read("labs/a/src/server.rs"), "mine\n");
     assert_eq!(read("labs/a/src/server/log.rs"), "mine as well\n");
-    assert_eq!(
-        read("target/handout-update/skeletons/labs/a/src/server.rs"),
-        texts(2)["labs/a/src/server.rs"]
-    );
-    assert_eq!(read("target/handout-update/yours/README.md"), "my notes\n");
+    assert_eq!(read(".set-aside/skeletons/labs/a/src/server.rs"), texts(2)["labs/a/src/server.rs"]);
+    assert_eq!(read(".set-aside/yours/README.md"), "my notes\n");
     assert_eq!(read("tests/a.rs"), texts(2)["tests/a.rs"]);
     assert_eq!(Handout::read(&copy).unwrap(), Handout::read(&new).unwrap());
     insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
@@ -114,11 +111,33 @@ fn the_courses_files_change_and_the_students_stay() {
     put(&copy, "README.md", "my other notes\n");
     insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
     0 files written, 0 removed
-    replaced although you changed it: README.md (your versions are in target/handout-update/yours)
+    replaced although you changed it: README.md (your versions are in .set-aside/yours)
     grading does not change
     ");
-    assert_eq!(read("target/handout-update/yours/README.md"), "my notes\n");
-    assert_eq!(read("target/handout-update/yours/README.md.2"), "my other notes\n");
+    assert_eq!(read(".set-aside/yours/README.md"), "my notes\n");
+    assert_eq!(read(".set-aside/yours/README.md.2"), "my other notes\n");
+}
+
+#[test]
+fn a_design_page_and_notes_on_an_unchanged_page_stay() {
+    let dir = tempfile::tempdir().unwrap();
+    let (copy, new) = (dir.path().join("copy"), dir.path().join("new"));
+    let design = "labs/a/docs/design.md";
+    let mut files = texts(1);
+    files.insert(design, "questions\n".to_owned());
+    handout(&copy, "1", &files);
+    put(&copy, design, "my answers\n");
+    put(&copy, "README.md", "my notes\n");
+
+    files.insert(design, "more questions\n".to_owned());
+    handout(&new, "2", &files);
+    insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
+    0 files written, 0 removed
+    yours, and it stays: labs/a/docs/design.md; the course changed its skeleton, the new one is .set-aside/skeletons/labs/a/docs/design.md
+    grading does not change
+    ");
+    let read = |path: &str| fs::read_to_string(copy.join(path)).unwrap();
+    assert_eq!([read(design), read("README.md")], ["my answers\n", "my notes\n"]);
 }
 
 #[test]
@@ -236,7 +255,7 @@ fn declarations_of_modules_stay_and_empty_folders_go() {
 
     insta::assert_snapshot!(said(&copy, &new).unwrap(), @"
     0 files written, 2 removed
-    replaced, except for `pub mod util;`: labs/a/src/lib.rs (your versions are in target/handout-update/yours)
+    replaced, except for `pub mod util;`: labs/a/src/lib.rs (your versions are in .set-aside/yours)
     grading does not change
     ");
     let updated = "//! New.\npub mod util;\nmod client;\nmod server;\n";
