@@ -98,7 +98,7 @@ fn source(given: Option<&PathBuf>) -> PathBuf {
 struct Generate {
     #[command(flatten)]
     selected: Selected,
-    /// The folder to write; an older handout there is replaced [default: target/handout in the repository]
+    /// The folder to write; an unchanged older handout there is replaced [default: target/handout in the repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Vendor all dependencies, so that students need no network
@@ -274,8 +274,8 @@ struct Grade {
     /// Grade on this handout, in place of one made from the repository
     #[arg(long, value_name = "DIR", conflicts_with_all = ["labs", "parts"])]
     handout: Option<PathBuf>,
-    /// The folder for the results
-    #[arg(long, value_name = "DIR", default_value = "target/grading")]
+    /// The grading folder. It keeps the uploads and your adjustments, so it cannot be in `target`
+    #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// The number of submissions to grade in parallel
     #[arg(long, default_value_t = 1)]
@@ -299,7 +299,8 @@ struct Grade {
     /// Continue in the same folder, after an interruption or with a newer download. Only new and changed uploads are graded
     #[arg(long)]
     resume: bool,
-    /// The kind of sandbox: auto, bubblewrap, namespaces, user-namespaces or limits
+    /// The kind of sandbox: `namespaces`, `bubblewrap`, or `auto` for the first of these that works. The weaker `user-namespaces` and
+    /// `limits` are used only if you name them
     #[arg(long, value_name = "HOW", default_value = "auto")]
     isolation: String,
     /// The memory limit of the tests of a submission, all processes together
@@ -328,7 +329,7 @@ struct Grade {
 #[derive(Debug, Args)]
 struct Mark {
     /// The folder of results that `grade` wrote
-    #[arg(value_name = "DIR", default_value = "target/grading")]
+    #[arg(value_name = "DIR")]
     results: PathBuf,
     #[command(flatten)]
     outcome: grade::Outcome,
@@ -559,7 +560,7 @@ impl Grade {
 impl Generate {
     fn run(&self) -> Result<bool> {
         let source = self.selected.source();
-        let handout = generate::build(&source, &self.selected.selection())?;
+        let handout = generate::for_students(&source, &self.selected.selection())?;
         let out = self.out.clone().unwrap_or_else(|| source.join("target/handout"));
         if self.explain {
             for (path, why) in &handout.left_out {

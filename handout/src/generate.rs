@@ -1,14 +1,17 @@
 //! Makes a handout: the files of the repository that are for students, first in memory and then on disk.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail};
-use format::{Choice, Handout, Selection, VENDORED, without_vendored};
+use anyhow::{Context, Result, bail, ensure};
+use format::{Choice, Handout, Selection, VENDORED, edits_of_vendored, paths_below, without_vendored};
+use portable::output;
 
 use crate::cargo::Cargo;
+use crate::check::{leaks, undeclared};
+use crate::console::listed;
 use crate::description;
 use crate::harness;
 use crate::lock;
@@ -18,6 +21,9 @@ use crate::pages;
 use crate::plan::{Fate, Plan};
 use crate::tree::{File, Tree};
 use crate::unit_tests;
+
+/// The folder of vendored dependencies.
+const VENDOR: &str = "vendor";
 
 /// A new handout, and how it was made.
 #[derive(Debug)]
@@ -41,7 +47,7 @@ pub(crate) fn read_source(root: &Path) -> Result<Tree> {
     }
     if !root.join(".git").exists() {
         let skip = |path: &str| path.split('/').any(|piece| matches!(piece, "target" | ".git"));
-        return Tree::read(root, &skip).map(Tree::decoded);
+        return Tree::read(root, &skip).and_then(Tree::decoded);
     }
     let output = Command::new("git")
         .arg("-C")
@@ -64,7 +70,7 @@ pub(crate) fn read_source(root: &Path) -> Result<Tree> {
             tree.read_file(root, path)?;
         }
     }
-    Ok(tree.decoded())
+    tree.decoded()
 }
 
 /// Returns sources that git does not know. They look like a part of the repository, and are not handed out.
@@ -159,6 +165,23 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
     Ok(NewHandout { tree, description, source, skeletons, left_out })
 }
 
+/// Like [`build`], but refuses a handout that would give a secret away.
+pub(crate) fn for_students(root: &Path, selection: &Selection) -> Result<NewHandout> {
+    let handout = build(root, selection)?;
+    let found = handout.leaks(&root.canonicalize()?);
+    ensure!(found.is_empty(), "the handout would leak, so nothing was written:\n{}", found.join("\n"));
+    Ok(handout)
+}
+
+impl NewHandout {
+    /// Returns everything in it that students must not get, in words. `root` is the path of its repository.
+    pub(crate) fn leaks(&self, root: &Path) -> Vec<String> {
+        let mut found = leaks::find(&self.tree, &self.source, &BTreeSet::new(), &root.to_string_lossy());
+        found.extend(undeclared::find(&self.tree));
+        found
+    }
+}
+
 /// An error for each skeleton file that lacks its solution.
 fn skeletons_without_solution(source: &Tree) -> impl Iterator<Item = String> {
     let pairs = source.0.keys().filter_map(|path| Some((path, markers::solution_of(path)?)));
@@ -179,55 +202,97 @@ pub(crate) struct Target {
 ///
 /// # Errors
 ///
-/// The folder holds other files, or a handout that a student has worked in.
+/// Somebody has added or changed a file there, or the archive would replace a file. Nothing has changed then.
 pub(crate) fn write(handout: &NewHandout, target: &Target) -> Result<()> {
-    clear(&target.out)?;
-    handout.tree.write(&target.out)?;
-    if target.vendor {
-        vendor(&target.out)?;
+    let Target { out, archive, .. } = target;
+    let root = format!("handout-{}", handout.description.edition.version);
+    let old = older_files(out, &handout.tree)?;
+    if let Some(archive) = archive {
+        let is_same = || crate::archive::tar_gz(&handout.tree, &root).ok() == fs::read(archive).ok();
+        let checked = output::check(archive).or_else(|error| if is_same() { Ok(()) } else { Err(error) });
+        checked.with_context(|| format!("cannot write `{}`", archive.display()))?;
     }
-    if let Some(archive) = &target.archive {
-        let root = format!("handout-{}", handout.description.edition.version);
-        let skip = |path: &str| matches!(path, ".git" | "target");
-        let bytes = crate::archive::tar_gz(&Tree::read(&target.out, &skip)?, &root)?;
-        fs::write(archive, bytes).with_context(|| format!("cannot write `{}`", archive.display()))?;
+
+    // The description comes last, so a run that was killed finds each file in the old one or among the new files.
+    if out.join(VENDOR).exists() {
+        fs::remove_dir_all(out.join(VENDOR)).context("cannot remove `vendor`")?;
+    }
+    for path in old.iter().filter(|path| !handout.tree.0.contains_key(*path)) {
+        fs::remove_file(out.join(path)).with_context(|| format!("cannot remove `{path}`"))?;
+        format::remove_empty_folders(out, path);
+    }
+    let paths = handout.tree.0.keys().map(String::as_str).filter(|path| *path != Handout::FILE);
+    for path in paths.chain([Handout::FILE]) {
+        handout.tree.write_file(out, path)?;
+    }
+
+    if target.vendor {
+        vendor(out)?;
+    }
+    if let Some(archive) = archive {
+        let mut files = Tree::read(out, &|path| matches!(path, ".git" | "target"))?;
+        files.0.retain(|path, _| handout.tree.0.contains_key(path) || path.starts_with("vendor/"));
+        let bytes = crate::archive::tar_gz(&files, &root)?;
+        output::write(archive, &bytes).with_context(|| format!("cannot write `{}`", archive.display()))?;
     }
     Ok(())
 }
 
-/// Removes an older handout, but neither its git history nor what was built in it.
-fn clear(out: &Path) -> Result<()> {
-    let Ok(entries) = fs::read_dir(out) else { return Ok(()) };
-    let entries = entries.collect::<Result<Vec<_>, _>>()?;
-    let others: Vec<_> = entries
-        .into_iter()
-        .filter(|entry| !matches!(entry.file_name().to_str(), Some(".git" | "target")))
-        .collect();
-    if others.is_empty() {
-        return Ok(());
+/// Returns the files of an older handout in a folder, without its dependencies, its git history and what was built in it.
+///
+/// # Errors
+///
+/// The folder has anything else, which would be lost or published.
+fn older_files(out: &Path, new: &Tree) -> Result<Vec<String>> {
+    // Until then, a path such as `missing/..` would seem to be empty.
+    fs::create_dir_all(out).with_context(|| format!("cannot create `{}`", out.display()))?;
+    let old = Handout::read(out).ok();
+    let unreadable = || format!("cannot read `{}`", out.display());
+
+    let mut ours = Vec::new();
+    let mut others = edits_of_vendored(out).with_context(unreadable)?;
+    let skip = |path: &str| matches!(path, ".git" | "target" | VENDOR);
+    for path in paths_below(out, &skip).with_context(unreadable)? {
+        let place = out.join(&path);
+        let is_listed =
+            |old: &Handout| old.course_files.contains_key(&path) || old.student_files.contains_key(&path);
+        let is_generated = |bytes: &[u8]| {
+            new.0.get(&path).is_some_and(|file| file.bytes == bytes)
+                || old.as_ref().is_some_and(|old| path == Handout::FILE || old.is_untouched(&path, bytes))
+        };
+
+        let is_part = new.0.contains_key(&path) || old.as_ref().is_some_and(is_listed);
+        if is_part && output::is_replaceable(&place, is_generated)? {
+            ours.push(path);
+        } else if is_part || !is_other_output(&place) {
+            others.push(path);
+        }
     }
-    let Ok(old) = Handout::read(out) else {
-        bail!("`{}` holds files and no handout; give an empty folder with `--out`", out.display());
-    };
-    if let Some(changed) = old.changed_student_files(out).first() {
-        bail!(
-            "`{changed}` in `{}` was changed: this looks like a student's copy; bring it to a new version with \
-             `cargo handout update {0}`",
-            out.display()
-        );
+
+    let folder = out.display();
+    match old {
+        _ if others.is_empty() => Ok(ours),
+        None => bail!("`{folder}` holds files and no handout; give an empty folder with `--out`"),
+        Some(old) if others.iter().any(|path| old.student_files.contains_key(path)) => bail!(
+            "`{folder}` looks like a student's copy; bring it to a new version with `cargo handout update {folder}`. Changed: {}",
+            listed(others)
+        ),
+        Some(_) => bail!(
+            "`{folder}` has files that were added or changed by hand: {}; move them away, or give an empty folder with `--out`",
+            listed(others)
+        ),
     }
-    for entry in others {
-        let path = entry.path();
-        let removed =
-            if entry.file_type()?.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-        removed.with_context(|| format!("cannot remove `{}`", path.display()))?;
-    }
-    Ok(())
+}
+
+/// Returns whether a file that is no part of a handout may stay in its folder, such as its archive.
+fn is_other_output(path: &Path) -> bool {
+    output::is_bookkeeping(path)
+        || path.is_file() && fs::read(path).is_ok_and(|bytes| output::was_written(path, &bytes))
 }
 
 /// Reads a handout from a folder, as it was before its dependencies were vendored.
 pub(crate) fn read_handout(folder: &Path) -> Result<Tree> {
-    let mut tree = Tree::read(folder, &|path| matches!(path, "target" | ".git" | "vendor"))?.decoded();
+    let mut tree = Tree::read(folder, &|path| matches!(path, "target" | ".git" | "vendor"))?.decoded()?;
     for (path, file) in &mut tree.0 {
         file.bytes.truncate(without_vendored(path, &file.bytes).len());
     }
@@ -248,17 +313,13 @@ pub(crate) fn vendor(out: &Path) -> Result<()> {
     fs::create_dir_all(out.join("vendor")).context("cannot make the folder `vendor`")?;
     let path = out.join(".cargo/config.toml");
     let before = fs::read_to_string(&path).unwrap_or_default();
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
-    }
     let settings = String::from_utf8_lossy(&done.stdout);
-    fs::write(&path, before + VENDORED + &settings).context("cannot write `.cargo/config.toml`")
+    output::replace(&path, (before + VENDORED + &settings).as_bytes())
+        .context("cannot write `.cargo/config.toml`")
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
     use crate::fixture;
     use crate::labs::Labs;
@@ -387,9 +448,10 @@ mod tests {
         let target = Target { out: dir.path().join("out"), vendor: false, archive: None };
         write(&handout, &target).unwrap();
         fs::create_dir(target.out.join(".git")).unwrap();
-        fs::write(target.out.join("old.txt"), "left by an older version").unwrap();
+        fs::remove_file(source.path().join("labs/echo/README.md")).unwrap();
+        let handout = build(source.path(), &Selection::default()).unwrap();
         write(&handout, &target).unwrap();
-        assert!(target.out.join(".git").exists() && !target.out.join("old.txt").exists());
+        assert!(target.out.join(".git").exists() && !target.out.join("labs/echo/README.md").exists());
 
         fs::write(target.out.join("labs/echo/src/server.rs"), "// my work").unwrap();
         let error = write(&handout, &target).unwrap_err().to_string();
@@ -419,5 +481,19 @@ mod tests {
         assert!(
             build(source.path(), &Selection::default()).unwrap_err().to_string().contains("must be one line")
         );
+    }
+
+    /// UTF-16 without a mark is valid UTF-8, in which no marker would be found.
+    #[test]
+    fn a_source_in_another_encoding_is_refused() {
+        let source = fixture::course();
+        let path = source.path().join("labs/echo/src/tally.rs");
+        let text = fs::read_to_string(&path).unwrap();
+        let unmarked = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [unmarked, [text.as_bytes(), b"// Zo\xeb\n"].concat()] {
+            fs::write(&path, bytes).unwrap();
+            let error = format!("{:#}", build(source.path(), &Selection::default()).unwrap_err());
+            assert_eq!(error, "cannot read `labs/echo/src/tally.rs`: it is not UTF-8; save it as UTF-8");
+        }
     }
 }

@@ -1,6 +1,5 @@
 //! Packs an autograder for Gradescope: a clean handout, the sources of this tool, and the two scripts.
 
-use std::fs;
 use std::io::{Cursor, Write};
 use std::path::{Path, PathBuf};
 
@@ -50,10 +49,8 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
     let options = &Options { seconds: options.seconds.min(MOST_SECONDS), ..options.clone() };
     let bytes = pack(options)?;
-    if let Some(folder) = options.out.parent() {
-        fs::create_dir_all(folder)?;
-    }
-    fs::write(&options.out, &bytes).with_context(|| format!("cannot write `{}`", options.out.display()))?;
+    portable::output::write(&options.out, &bytes)
+        .with_context(|| format!("cannot write `{}`", options.out.display()))?;
     say(format!("{}: {} KiB", options.out.display(), bytes.len() >> 10));
     say(format!(
         "Upload it in Gradescope under Configure Autograder. A submission gets {} MiB; the container needs some more. It \
@@ -74,7 +71,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
 
 /// The bytes of the `.zip`: the same for the same repository.
 fn pack(options: &Options) -> Result<Vec<u8>> {
-    let handout = generate::build(&options.source, &options.selection)?;
+    let handout = generate::for_students(&options.source, &options.selection)?;
     let hidden = options.hidden.as_ref().map(|folder| hidden_tests(folder, &handout)).transpose()?;
     let mut all = handout.tree.clone();
     all.0.extend(hidden.iter().flat_map(|hidden| hidden.0.clone()));
@@ -169,6 +166,7 @@ fn tool(source: &Tree) -> Result<Tree> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::io::Read;
 
     use super::*;

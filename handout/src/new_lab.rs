@@ -1,10 +1,10 @@
 //! `cargo handout new-lab`: copies the repository's template of a lab under a new name, and registers its packages.
 
-use std::fs;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
+use portable::output;
 use toml_edit::{InlineTable, Item, Value};
 
 use crate::console::say;
@@ -38,8 +38,11 @@ pub(crate) fn run(root: &Path, name: &str) -> Result<bool> {
     source.add_text("Cargo.toml", manifest.clone());
     lock::trim(&mut source)?;
 
+    for path in new.0.keys() {
+        output::check(&root.join(path)).with_context(|| format!("cannot write `{path}`"))?;
+    }
     new.write(root)?;
-    fs::write(root.join("Cargo.toml"), manifest).context("cannot write `Cargo.toml`")?;
+    output::edit(&root.join("Cargo.toml"), manifest.as_bytes()).context("cannot write `Cargo.toml`")?;
     source.write_file(root, "Cargo.lock")?;
     // Handouts are made of the files that git knows.
     if root.join(".git").exists() {

@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
+use portable::output;
 
 /// A file's bytes and whether it is a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +58,7 @@ impl Tree {
                     bail!("a file name in `{}` is not UTF-8", place.display());
                 };
                 let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
-                if skip(&path) {
+                if skip(&path) || output::is_bookkeeping(Path::new(&path)) {
                     continue;
                 }
                 if entry.file_type()?.is_dir() {
@@ -71,7 +72,7 @@ impl Tree {
     }
 
     /// Turns the files that people edit into UTF-8 with LF. Markers in another encoding would go unnoticed.
-    pub(crate) fn decoded(mut self) -> Self {
+    pub(crate) fn decoded(mut self) -> Result<Self> {
         let edited = [
             ".rs",
             ".toml",
@@ -83,15 +84,18 @@ impl Tree {
             ".sh",
             ".patch",
             ".in",
+            ".gitignore",
+            ".gitattributes",
             "/VERSION",
             "-skeleton.txt",
         ];
-        for (_, file) in
+        for (path, file) in
             self.0.iter_mut().filter(|(path, _)| edited.iter().any(|ending| path.ends_with(ending)))
         {
-            file.bytes = portable::decode(&file.bytes).as_bytes().to_vec();
+            let text = portable::text(&file.bytes).with_context(|| format!("cannot read `{path}`"))?;
+            file.bytes = text.as_bytes().to_vec();
         }
-        self
+        Ok(self)
     }
 
     /// Writes all files below a folder, which is made.
@@ -113,7 +117,8 @@ impl Tree {
                 fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
             }
         }
-        fs::write(&place, &file.bytes).with_context(|| format!("cannot write `{}`", place.display()))?;
+        output::replace(&place, &file.bytes)
+            .with_context(|| format!("cannot write `{}`", place.display()))?;
         let mode = if file.executable { 0o755 } else { 0o644 };
         fs::set_permissions(&place, fs::Permissions::from_mode(mode))?;
         Ok(())

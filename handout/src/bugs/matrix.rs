@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
-use std::fs;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
+use portable::output;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::{Bug, Kill};
@@ -176,8 +176,8 @@ impl Matrix {
     /// Writes the matrix into a folder, as a page and as data. Returns the page.
     pub(crate) fn write(&self, folder: &Path, existing: &[Bug]) -> Result<String> {
         let page = self.markdown(existing);
-        fs::write(folder.join(format!("{}.md", self.suite)), &page)?;
-        fs::write(folder.join(format!("{}.json", self.suite)), self.json()?)?;
+        output::write_over(&folder.join(format!("{}.md", self.suite)), page.as_bytes())?;
+        output::write_over(&folder.join(format!("{}.json", self.suite)), self.json()?.as_bytes())?;
         Ok(page)
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod leaks;
 mod shared;
 mod skeleton;
+pub(crate) mod undeclared;
 mod vendored;
 
 use std::collections::BTreeSet;
@@ -66,7 +67,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         Ok(String::new())
     });
     report.step("no solution, marker, instructors' file or history is in it", || {
-        let found = leaks::find(&handout.tree, &handout.source, &BTreeSet::new(), &root.to_string_lossy());
+        let found = handout.leaks(&root);
         if !found.is_empty() {
             bail!("{}", found.join("\n"));
         }

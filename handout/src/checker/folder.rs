@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
+use portable::output;
 
 use crate::manifest::normal;
 use crate::tree::Tree;
@@ -21,14 +22,20 @@ pub(super) fn write(tree: &Tree, out: &Path) -> Result<()> {
     fs::create_dir_all(out).with_context(|| format!("cannot create `{}`", out.display()))?;
 
     let old = written_before(out)?;
-    let is_in_the_way = |path: &&String| !old.contains(path) && out.join(path).symlink_metadata().is_ok();
-    if let Some(path) = tree.0.keys().find(is_in_the_way) {
+    for (path, file) in &tree.0 {
+        if output::is_replaceable(&out.join(path), |bytes| old.contains(path) || bytes == file.bytes)? {
+            continue;
+        }
         bail!(
             "`{path}` in `{}` was changed or added by hand; move it away, or give an empty folder",
             out.display()
         );
     }
 
+    // With a list, a first run that is killed can be repeated.
+    if !out.join(LIST).exists() {
+        output::replace(&out.join(LIST), b"")?;
+    }
     for path in old.iter().filter(|path| !tree.0.contains_key(*path)) {
         fs::remove_file(out.join(path)).with_context(|| format!("cannot remove `{path}`"))?;
     }
@@ -36,7 +43,7 @@ pub(super) fn write(tree: &Tree, out: &Path) -> Result<()> {
 
     let list: String =
         tree.0.iter().map(|(path, file)| format!("{}  {path}\n", format::hash(&file.bytes))).collect();
-    fs::write(out.join(LIST), list).with_context(|| format!("cannot write `{LIST}`"))
+    output::replace(&out.join(LIST), list.as_bytes()).with_context(|| format!("cannot write `{LIST}`"))
 }
 
 /// Returns the files of a folder that are still as an earlier run wrote them.

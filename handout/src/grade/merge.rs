@@ -15,13 +15,14 @@ use crate::grade::report::publish::{publish, tie_before_grading};
 use crate::grade::review::students;
 use crate::grade::review::ties::Ties;
 use crate::grade::roster::Roster;
+use crate::grade::run::sources;
 use crate::grade::run::uploads::{Previous, Uploads};
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::earlier::{self, Earlier};
-use crate::grade::store::grades::{EARLIER, Graded, Grading};
+use crate::grade::store::grades::{Graded, Grading};
 use crate::grade::store::log::{self, Log};
 use crate::grade::store::shard::{self, Shard};
-use crate::tree::Tree;
+use crate::grade::{folder, migration};
 
 /// The results of a shard.
 #[derive(Debug)]
@@ -35,6 +36,12 @@ struct Part {
 
 /// Merges folders of results, one of each shard, into a new one; returns true if all submissions have results.
 pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outcome) -> Result<bool> {
+    folder::claim(out)?;
+    let done = merge(folders, out, resume, outcome);
+    if resume { super::or_withdraw_grades(out, done) } else { done }
+}
+
+fn merge(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outcome) -> Result<bool> {
     let started = Instant::now();
     let parts: Vec<Part> = folders.iter().map(|folder| Part::read(folder)).collect::<Result<_>>()?;
     let grading = check(&parts)?;
@@ -42,6 +49,7 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     fs::create_dir_all(out).with_context(|| format!("cannot make `{}`", out.display()))?;
     tie_before_grading(out, Some(&parts[0].folder))?;
     let mut log = Log::open(out, grading, resume)?;
+    folder::withdraw_grades(out)?;
     // Both are the same for all shards.
     let first = &parts[0].folder;
     Earlier::keep(Earlier::kept(first)?.as_ref(), out)?;
@@ -63,7 +71,7 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
         }
         if log.get(&name).is_none_or(|own| *own != one && one.carried.is_none()) {
             let place = out.join("submissions").join(name);
-            Tree::read(&files, &|_| false)?.sync(&place, &|path| path.starts_with(EARLIER))?;
+            sources::copy_all(&files, &place)?;
             log.add(one)?;
         }
     }
@@ -103,6 +111,7 @@ fn under_known_names(
 impl Part {
     fn read(folder: &Path) -> Result<Self> {
         let (mut grading, graded) = log::read(&folder.join(log::FILE))?;
+        migration::convert_marks(folder)?;
         let Some(shard) = grading.shard.take() else {
             bail!("`{}` has the results of a whole class, not of a shard", folder.display())
         };

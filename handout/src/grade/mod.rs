@@ -14,9 +14,11 @@
 //! | `review` | combines these into each student's grade, and flags what needs a review |
 //! | `report` | writes the pages, the tables and the feedback |
 
+mod folder;
 mod intake;
 mod marks;
 mod merge;
+mod migration;
 mod options;
 mod regrade;
 mod replay;
@@ -32,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Instant;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 use crate::console::{count, listed, note, say};
 use crate::parallel;
@@ -42,10 +44,11 @@ pub(crate) use review::machine::is_suspect;
 use intake::{Course, Submission, dates};
 use marks::Marks;
 use report::publish::publish;
-use roster::Roster;
+use roster::{GRADEBOOK, Roster};
 use run::facts::Facts;
 use run::pending::Pending;
 use run::prepare::{self, prepare};
+use store::log;
 
 pub(crate) use intake::limits;
 pub(crate) use intake::origin::Platform;
@@ -57,8 +60,24 @@ pub(crate) use run::exam::several_labs;
 pub(crate) use store::grades::{Conditions, Shown};
 pub(crate) use store::shard::Shard;
 
-/// Grades; returns true if every submission has a result.
+/// Grades; returns true if every submission has a result, and the grades are written.
 pub(crate) fn run(options: &Options) -> Result<bool> {
+    folder::claim(&options.out)?;
+    let done = grade_class(options);
+    // Without `--resume`, a folder with results is only refused.
+    if options.resume { or_withdraw_grades(&options.out, done) } else { done }
+}
+
+/// Passes on the result of a run. If that has failed, its folder keeps no gradebook that could be taken for the new one.
+fn or_withdraw_grades<T>(out: &Path, result: Result<T>) -> Result<T> {
+    if result.is_err() && out.join(GRADEBOOK).exists() {
+        folder::withdraw_grades(out)?;
+        note(format!("there is no {GRADEBOOK} to import until a run succeeds"));
+    }
+    result
+}
+
+fn grade_class(options: &Options) -> Result<bool> {
     let started = Instant::now();
     // Mistakes in files that are needed at the end are reported before hours are spent.
     let facts = Facts::read(options)?;
@@ -151,6 +170,17 @@ fn warn_of_other_handouts(submissions: &[Submission], course: &Course) -> Result
 /// Applies the marks in a folder of results, and writes the results again; returns true if all marks could be applied. Without a
 /// file of marks, it writes one to begin with.
 pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
+    ensure!(
+        log::is_in(out),
+        "`{}` has no `{}`; name the folder that `grade` wrote",
+        out.display(),
+        log::FILE
+    );
+    folder::claim(out)?;
+    or_withdraw_grades(out, apply_marks(out, outcome))
+}
+
+fn apply_marks(out: &Path, outcome: &Outcome) -> Result<bool> {
     let roster = Roster::read(&outcome.gradebook, &[out])?;
     if Marks::read(out)?.is_none() {
         let path = marks::append("", out)?;

@@ -77,42 +77,43 @@ impl Options {
 /// The options that `regrade` and `replay` share. They take all others from the grading.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Rerun {
-    /// The folder of results that `grade` wrote
-    #[arg(long, value_name = "DIR", default_value = "target/grading")]
-    pub(crate) out: PathBuf,
     /// The handout, for merged results [default: that of the grading]
     #[arg(long, value_name = "DIR")]
     handout: Option<PathBuf>,
     /// The hidden tests, for merged results [default: those of the grading]
     #[arg(long, value_name = "DIR")]
     hidden: Option<PathBuf>,
+    /// The kind of sandbox, as for `grade`
+    #[arg(long, value_name = "HOW")]
+    pub(crate) isolation: Option<String>,
 }
 
 impl Rerun {
-    /// Returns the options that continue the grading.
-    pub(crate) fn options(self) -> Result<Options> {
-        let read = log::read(&self.out.join(log::FILE)).or_else(|_| log::read(&self.out.join(log::RESULTS)));
+    /// Returns the options that continue the grading in a folder.
+    pub(crate) fn options(self, out: PathBuf) -> Result<Options> {
+        let read = log::read(&out.join(log::FILE)).or_else(|_| log::read(&out.join(log::RESULTS)));
         let (grading, _) = read.context("name the folder of results with `--out`")?;
         let limits = grading.conditions.context("these results do not name their limits; grade again")?;
 
-        let kept = |name: &str| self.out.join(name).canonicalize().ok();
+        let kept = |name: &str| out.join(name).canonicalize().ok();
         let handout = self.handout.or_else(|| kept(HANDOUT));
         ensure!(handout.is_some(), "these results lack their handout; name it with `--handout`");
         let hidden = self.hidden.or_else(|| kept(HIDDEN));
         let lacks_hidden = grading.hidden.is_some() && hidden.is_none();
         ensure!(!lacks_hidden, "it was graded with hidden tests; name them with `--hidden`");
+        let isolation = self.isolation.unwrap_or_else(|| Backend::name_of(&limits.isolation).to_owned());
 
         Ok(Options {
             handout,
             hidden,
-            out: self.out,
+            out,
             resume: true,
             only_adds: true,
             suites: grading.suites.into_keys().collect(),
             only: grading.only,
             shown: grading.shown,
             shard: grading.shard,
-            conditions: Conditions { isolation: Backend::name_of(&limits.isolation).to_owned(), ..limits },
+            conditions: Conditions { isolation, ..limits },
             ..Options::default()
         })
     }

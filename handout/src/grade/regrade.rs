@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail, ensure};
 
 use crate::console::{note, say};
+use crate::grade::folder;
 use crate::grade::intake::origin::Origin;
 use crate::grade::intake::{self, Content, Course};
 use crate::grade::marks::names::{Names, Target};
@@ -30,6 +31,9 @@ pub(crate) struct Regrade {
     student: String,
     /// A file or folder to grade instead, such as one that came by mail. It keeps the time of the upload that it replaces
     upload: Option<PathBuf>,
+    /// The folder of results that `grade` wrote
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
     #[command(flatten)]
     rerun: Rerun,
     #[command(flatten)]
@@ -52,8 +56,9 @@ impl Work {
 impl Regrade {
     pub(crate) fn run(self) -> Result<bool> {
         let submissions = Vec::from_iter(self.upload);
-        let options = Options { submissions, outcome: self.outcome, ..self.rerun.options()? };
-        let facts = Facts::read(&options)?;
+        let options = Options { submissions, outcome: self.outcome, ..self.rerun.options(self.out)? };
+        folder::claim(&options.out)?;
+        let facts = super::or_withdraw_grades(&options.out, Facts::read(&options))?;
         let exam = facts.exam()?;
         let course = exam.course()?;
         let Some(work) = choose(&facts, &course, &self.student)? else { return super::run(&options) };

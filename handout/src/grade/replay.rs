@@ -29,21 +29,22 @@ const MOST_CACHED: usize = 16;
 pub(crate) struct Replay {
     /// The trace, as the report names it: submissions/NAME/traces/TEST.json. A whole path needs no `--out`
     trace: PathBuf,
+    /// The folder of results that `grade` wrote
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
     #[command(flatten)]
     rerun: Rerun,
     /// Commands for the viewer, such as `go 3; search violation`
     #[arg(long, short, value_name = "TEXT")]
     commands: Option<String>,
-    /// The kind of sandbox, as for `grade`
-    #[arg(long, value_name = "HOW", default_value = "auto")]
-    isolation: String,
 }
 
 impl Replay {
     /// Replays; returns false if the trace still fails.
     pub(crate) fn run(mut self) -> Result<bool> {
         let given = self.trace.display();
-        let trace = self.trace.canonicalize().or_else(|_| self.rerun.out.join(&self.trace).canonicalize());
+        let in_folder = self.out.unwrap_or_default().join(&self.trace);
+        let trace = self.trace.canonicalize().or_else(|_| in_folder.canonicalize());
         let trace =
             trace.with_context(|| format!("no `{given}`; name the folder of results with `--out`"))?;
 
@@ -56,9 +57,9 @@ impl Replay {
         let (suite, _) =
             tests.find(|(suite, test)| trace.ends_with(traces::path(suite, test))).with_context(unknown)?;
 
-        self.rerun.out = out.to_owned();
-        let mut options = Options { suites: vec![suite.to_owned()], ..self.rerun.options()? };
-        options.conditions.isolation = self.isolation;
+        // A replay adds nothing to the log, so any sandbox will do.
+        self.rerun.isolation.get_or_insert_with(|| "auto".to_owned());
+        let options = Options { suites: vec![suite.to_owned()], ..self.rerun.options(out.to_owned())? };
         let exam = Exam::read(&options)?;
         if exam.handout.edition.grading_hash != grading.grading_hash || exam.hidden_hash() != grading.hidden {
             note("warning: these are not the tests that it was graded with");

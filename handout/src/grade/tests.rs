@@ -1,6 +1,7 @@
 //! Random classes on each platform, from the download to the gradebook. Each student's true points are known.
 
 mod columns;
+mod encodings;
 mod exports;
 mod falls;
 mod folder;
@@ -263,9 +264,10 @@ impl Term {
         let (book, mut listed) = (decided.gradebook.unwrap().csv, Vec::new());
         let truth =
             Vec::from_iter(self.parties.iter().flat_map(|party| party.members.iter().map(move |_| party)));
-        assert_eq!(book.lines().count(), truth.len() + 1);
         let summary = Vec::from_iter(decided.attention.iter().map(Question::line)).join("\n");
-        for ((party, student), row) in truth.into_iter().zip(decided.students).zip(book.lines().skip(1)) {
+        let mut rows = book.lines().skip(1);
+        assert!(decided.students.len() >= truth.len());
+        for (party, student) in truth.into_iter().zip(decided.students) {
             assert!(
                 student.doubts.iter().all(|doubt| summary.contains(&doubt.to_string())),
                 "{student:?}\n{summary}"
@@ -274,7 +276,7 @@ impl Term {
                 listed.push(review::reason::joined(&student.doubts));
                 continue;
             }
-            let points = row.rsplit(',').next().unwrap().parse().ok();
+            let points = rows.next().unwrap().rsplit(',').next().unwrap().parse().ok();
             assert_eq!(
                 points,
                 Some(true_points(party)),
@@ -285,6 +287,7 @@ impl Term {
             let sources = [student.identity, student.time, student.deadline];
             assert!(student.is_absent || sources.iter().all(|source| !source.is_empty()));
         }
+        assert_eq!(rows.next(), None);
         listed
     }
 
@@ -491,8 +494,9 @@ fn sources_that_disagree_need_a_person() {
     for (uploads, roster, marks, points, reason) in cases {
         let entries = Vec::from_iter(uploads.iter().map(|name| ((*name).to_owned(), work(40))));
         let (_, decided) = grade(&entries, &roster, marks, &mut Ties::default());
-        let book = decided.gradebook.unwrap().csv;
-        let got = Vec::from_iter(book.lines().skip(1).filter_map(|row| row.rsplit(',').next())).join(" ");
+        let in_roster = decided.students.iter().filter(|student| student.row.is_some());
+        let got =
+            Vec::from_iter(in_roster.map(|student| student.grade.as_deref().unwrap_or_default())).join(" ");
         let attention = Vec::from_iter(decided.attention.iter().map(Question::line)).join("\n");
         assert!(got == points && attention.contains(reason), "{roster}\n`{got}`\n{attention}");
     }

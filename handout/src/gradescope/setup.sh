@@ -3,7 +3,7 @@
 set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 apt-get update
-apt-get install -y --no-install-recommends build-essential ca-certificates curl bubblewrap util-linux
+apt-get install -y --no-install-recommends build-essential ca-certificates curl util-linux
 cd /autograder
 # Submissions run as a user of their own, who is not to read what is hidden.
 chmod -R go= source
@@ -30,6 +30,6 @@ rm -rf tool
 . /autograder/source/settings.sh
 mkdir -p warm/labs
 cp -r handout/labs/. warm/labs/
-handout grade warm --handout handout --out grading "${what[@]}" --jobs 1
+handout grade warm --handout handout --out grading "${what[@]}" --jobs 1 --isolation "$isolation"
 rm -rf warm grading/log.jsonl grading/submissions grading/*.*
 chmod -R go-w handout

@@ -41,9 +41,9 @@ pub(crate) enum Backend {
 }
 
 impl Backend {
-    /// Returns the best kind that this machine has. For root these are our own namespaces: there tests run as a user of their
+    /// Returns the best real sandbox that this machine has. For root these are our own namespaces: there tests run as a user of their
     /// own, and cannot start programs that they bring along, which bubblewrap cannot forbid.
-    pub(crate) fn detect() -> Self {
+    fn detect() -> Result<Self> {
         let works = |program: &str, arguments: &[&str]| {
             let status =
                 Command::new(program).args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status();
@@ -67,22 +67,27 @@ impl Backend {
             "true",
         ];
         if is_root() && namespaces(false) {
-            Self::Namespaces { user: false }
-        } else if works("bwrap", &bubblewrap) {
-            Self::Bubblewrap
-        } else if namespaces(true) {
-            Self::Namespaces { user: true }
-        } else {
-            Self::LimitsOnly
+            return Ok(Self::Namespaces { user: false });
         }
+        if works("bwrap", &bubblewrap) {
+            return Ok(Self::Bubblewrap);
+        }
+
+        let weaker = if namespaces(true) {
+            "`--isolation user-namespaces`, in which a submission can forge its results"
+        } else {
+            "`--isolation limits`, in which a submission can read your files and use the network"
+        };
+        bail!("no sandbox works here, so no submission was run; install bubblewrap, or accept {weaker}")
     }
 
-    /// Returns the kind with this name.
+    /// Returns the kind with this name. A weak kind is returned only for its own name.
     pub(crate) fn named(name: &str) -> Result<Self> {
         match name {
-            "auto" => Ok(Self::detect()),
+            "auto" => Self::detect(),
             "bubblewrap" => Ok(Self::Bubblewrap),
-            "namespaces" => Ok(Self::Namespaces { user: !is_root() }),
+            "namespaces" if is_root() => Ok(Self::Namespaces { user: false }),
+            "namespaces" => bail!("the sandbox `namespaces` needs root; `bubblewrap` does not"),
             "user-namespaces" => Ok(Self::Namespaces { user: true }),
             "limits" => Ok(Self::LimitsOnly),
             _ => bail!(
@@ -91,10 +96,9 @@ impl Backend {
         }
     }
 
-    /// Returns the name of the kind that a log [describes](Self::describe).
+    /// Returns the name that continues a log with this [description](Self::describe). Nobody may have chosen a weak kind in it.
     pub(crate) fn name_of(description: &str) -> &'static str {
-        let fits = |name: &&str| Self::named(name).is_ok_and(|kind| kind.describe() == description);
-        ["bubblewrap", "namespaces", "user-namespaces", "limits"].into_iter().find(fits).unwrap_or("auto")
+        if description == Self::Bubblewrap.describe() { "bubblewrap" } else { "auto" }
     }
 
     fn unshare_options(user: bool) -> Vec<&'static str> {

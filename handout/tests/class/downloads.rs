@@ -160,7 +160,7 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     {
         assert!(printed.contains(text), "{text}\n{printed}");
     }
-    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,41\nbo,Bo B,41\ncyd,Cyd C,0\n");
+    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,41\nbo,Bo B,41\n");
     assert!(read("out/submissions/cs-1-ada/feedback.txt").contains("later ones are past the deadline"));
 
     let marks = "[[extension]]\nsubmissions = ['Bo B', 'cyd']\ndays = 1\n[[award]]\nsubmissions = ['ada']\npoints = 2\nwhy = 'design'\n";
@@ -176,7 +176,7 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     let (code, printed) = shell(here, &format!("{grade} --strict"));
     let question = "flagged for review: 1\n  cs-1-bo: the work within its extension counts, but earlier work earns more: 41 against 31";
     assert!(code == 1 && printed.contains(question), "{printed}");
-    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\nbo,Bo B,31\ncyd,Cyd C,31\n");
+    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\ncyd,Cyd C,31\n");
     let (code, printed) = shell(here, resume);
     assert!(
         code == 0

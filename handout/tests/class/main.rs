@@ -5,6 +5,7 @@
 
 #[path = "../common/mod.rs"]
 mod common;
+mod defaults;
 mod downloads;
 #[path = "../common/hidden.rs"]
 mod hidden;

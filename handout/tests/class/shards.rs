@@ -78,6 +78,8 @@ fn assert_same(one: &Path, several: &Path) {
         // Two jobs end in any order.
         let sorted = |text: &str| -> BTreeSet<String> { text.lines().map(str::to_owned).collect() };
         match name.as_str() {
+            // It has the hashes of the unmasked files, and of those that were written on the way.
+            _ if name.ends_with(".everyorder-written") => {}
             "log.jsonl" => assert_eq!(sorted(one), sorted(&several[name]), "{name}"),
             _ => assert_eq!(*one, several[name], "{name}"),
         }

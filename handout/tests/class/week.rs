@@ -110,6 +110,7 @@ fn follow(script: &str) -> String {
         first() { grade --column Elections --out-of 100 "$@"; }
         paste() { handout mark g | sed -n '/^      /p' > lines; cat lines >> g/marks.toml; }
         has() { grep ",$1,.*,$2$" g/gradebook.csv; }
+        lacks() { test -s g/gradebook.csv && ! grep ",$1," g/gradebook.csv; }
         exits() { code=0; "${@:2}" || code=$?; [ $code = $1 ]; }"#;
     succeeds(&course().path().join("work"), &format!("{functions}\n{script}"))
 }
@@ -127,11 +128,14 @@ fn teams_and_canvas_penalties_survive_imports_and_an_older_download() {
         printf '[late]\nby_platform = true\n' > g/marks.toml
         sed 's/75.61/65.61/' g/gradebook.csv > again.csv
         handout mark g --roster again.csv --strict; paste
-        handout regrade bob mailed.zip --out g --strict; has bob 100; has cy 100
+        lacks bob
+        exits 1 handout regrade bob mailed.zip --out g --strict; lacks bob; has cy 100
+        printf '[[overwrite]]\nstudent = "bob"\nplatform_grade = "65.61"\n' >> g/marks.toml
+        handout mark g --strict; has bob 100
 
         exits 1 grade older --resume --strict; has bob 100
         sed '/,bob,/s/100$/90/' g/gradebook.csv > imported.csv
-        handout mark g --roster imported.csv --strict; has bob 100
+        handout mark g --roster imported.csv --strict; lacks bob
         cp ../class/miscounts.zip bob.zip
         exits 2 handout regrade ada bob.zip --out g; has ada 100"#,
     );
@@ -174,7 +178,7 @@ fn a_grading_says_which_labs_count() {
         mkdir -p in/ada/labs; cp -r course/labs/echo in/ada/labs
         prints() { "${@:3}" > output 2>&1; cat output; [ "$(grep -c "$2" output)" = $1 ]; }
 
-        prints 2 '2 labs count.*--suites' first in --roster export.csv; has ada 80.39
+        prints 2 '2 labs count.*--suites' first in --roster export.csv; lacks ada; paste; handout mark g; has ada 80.39
         [ "$(grep -c 'that count: echo 80% (41 points), twice 20% (10 points)' output)" = 2 ]
         mv g all
         prints 2 'results of twice count too' grade in --suites echo --since all; has ada 80.39

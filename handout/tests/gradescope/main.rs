@@ -105,7 +105,8 @@ impl Container {
             let home = std::env::var_os("CARGO_HOME").map_or(home, PathBuf::from).display().to_string();
             let rust = fs::read_to_string(file).unwrap().replace("RUSTUP_HOME=/opt/rustup ", "");
             let moved = rust.replace(" /autograder", &format!(" {here}")).replace("/opt/cargo", &home);
-            fs::write(file, moved).unwrap();
+            // The toolchain may lie in a home folder, which only a real sandbox opens to the user of the tests.
+            fs::write(file, moved.replace("isolation=limits", "isolation=auto")).unwrap();
         }
         let path = std::env::var("PATH").unwrap();
         let path = format!("{}:{path}", self.root.join("usr-local-bin").display());

@@ -101,9 +101,14 @@ impl Node {
     }
 }
 
-/// Returns a file's name, in whatever encoding it is.
+/// Returns a file's name. A byte that is not UTF-8 is spelled as in a URL, so that different names stay different.
 pub(super) fn text(name: &OsStr) -> String {
-    portable::decode(name.as_encoded_bytes()).into_owned()
+    let mut text = String::new();
+    for chunk in name.as_encoded_bytes().utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().map(|byte| format!("%{byte:02X}")));
+    }
+    text
 }
 
 /// Returns whether an editor or the system made a file: macOS packs `._server.rs` beside `server.rs`. An upload is not hidden by a

@@ -1,7 +1,10 @@
 //! Uploads as students and platforms make them, and hostile ones.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::io::{Cursor, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use format::{Files, Selection};
@@ -181,8 +184,41 @@ proptest! {
         };
         let content = read(&if bulk { vec![file("download.zip", zip(&class))] } else { class }).unwrap();
         let graded: Vec<Entry> = content.tree.written.iter().map(|(path, bytes)| file(path, &*portable::decode(bytes))).collect();
-        prop_assert_eq!((graded, content.doubts), (solution(), vec![]));
+        let in_latin_1 = |(path, bytes): Entry| (path, String::from_utf8(bytes).unwrap().replace(|c: char| !c.is_ascii(), "\u{fffd}").into_bytes());
+        let expected = if encoding == 3 { solution().into_iter().map(in_latin_1).collect() } else { solution() };
+        prop_assert_eq!((graded, content.doubts), (expected, vec![]));
     }
+}
+
+/// Tools that write UTF-8 names into a zip file often do not say so. Otherwise the format's own encoding is CP437.
+#[test]
+fn names_are_read_without_a_guess() {
+    let names = |class: &Path| {
+        Vec::from_iter(
+            find(&[class.to_owned()], &[], None, &COURSE)
+                .unwrap()
+                .submissions
+                .into_iter()
+                .map(|one| one.name),
+        )
+    };
+    let work = zip(&solution());
+
+    for (placeholder, name) in
+        [("M?ller.zip", &b"M\x81ller.zip"[..]), ("M??ller.zip", "Müller.zip".as_bytes())]
+    {
+        let mut download = zip(&[file(placeholder, &work), file("ada.zip", &work)]);
+        while let Some(at) = download.windows(name.len()).position(|bytes| bytes == placeholder.as_bytes()) {
+            download[at..][..name.len()].copy_from_slice(name);
+        }
+        assert_eq!(names(&folder(&[file("all.zip", download)]).path().join("all.zip")), ["Müller", "ada"]);
+    }
+
+    let class = folder(&[]);
+    for name in [b"M\xfcller.zip", b"M\xf6ller.zip"] {
+        fs::write(class.path().join(OsStr::from_bytes(name)), &work).unwrap();
+    }
+    assert_eq!(names(class.path()), ["M_F6ller", "M_FCller"]);
 }
 
 #[test]

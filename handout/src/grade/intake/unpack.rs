@@ -111,7 +111,7 @@ impl Unpacker {
         let mut archive = zip::ZipArchive::new(file).context("a damaged zip archive")?;
         let mut root = Entries::new();
         for at in 0..archive.len() {
-            let name = portable::decode(archive.by_index_data(at)?.name_raw()).into_owned();
+            let name = archive.by_index_data(at)?.name()?.into_owned();
             self.add(&mut root, &name, |unpacker| {
                 let entry = archive.by_index(at)?;
                 if entry.is_symlink() { Ok(Node::Special) } else { unpacker.keep(&name, entry.size(), entry) }
@@ -132,8 +132,7 @@ impl Unpacker {
             if kind.is_pax_global_extensions() {
                 continue;
             }
-            let name =
-                portable::decode(&entry.path_bytes()).into_owned() + if kind.is_dir() { "/" } else { "" };
+            let name = super::node::text(entry.path()?.as_os_str()) + if kind.is_dir() { "/" } else { "" };
             self.add(&mut root, &name, |unpacker| {
                 if kind.is_file() { unpacker.keep(&name, size, entry) } else { Ok(Node::Special) }
             })?;

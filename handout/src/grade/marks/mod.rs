@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use jiff::Zoned;
+use portable::output;
 use serde::Deserialize;
 
 use crate::grade::marks::late::Policy;
@@ -438,8 +439,8 @@ fn is_present(path: &Path) -> bool {
 pub(crate) fn take_along(from: &Path, out: &Path) -> Result<()> {
     let (old, new) = (from.join(FILE), out.join(FILE));
     if is_present(&old) && !is_present(&new) {
-        fs::create_dir_all(out)?;
-        fs::copy(&old, &new).with_context(|| format!("cannot copy `{}`", old.display()))?;
+        let copied = fs::read(&old).and_then(|bytes| output::replace(&new, &bytes));
+        copied.with_context(|| format!("cannot copy `{}`", old.display()))?;
     }
     Ok(())
 }
@@ -452,7 +453,7 @@ pub(crate) fn append(table: &str, out: &Path) -> Result<PathBuf> {
     toml_edit::de::from_str::<Marks>(&text)
         .with_context(|| format!("add this to {FILE} yourself:\n{table}"))?;
 
-    fs::write(&path, text).with_context(|| format!("cannot write `{}`", path.display()))?;
+    output::edit(&path, text.as_bytes()).with_context(|| format!("cannot write `{}`", path.display()))?;
     Ok(path)
 }
 

@@ -5,13 +5,15 @@ use std::fs;
 use std::io::{Cursor, Write as _};
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
+use portable::output;
 
 use super::gradescope;
 use crate::archive;
 use crate::grade::intake::origin::Origin;
 use crate::grade::report::recipients::Recipients;
 use crate::grade::store::class::Class;
+use crate::grade::store::files::{discard, save};
 use crate::grade::store::grades::{Graded, Grading, Visibility};
 use crate::tree::{File, Tree};
 
@@ -27,14 +29,14 @@ pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Resul
     let folders = out.join("submissions");
     // A submission that has left the class must not keep its old grade.
     for folder in fs::read_dir(&folders).into_iter().flatten().flatten() {
-        let _not_there = fs::remove_file(folder.path().join(TEXT));
+        output::remove(&folder.path().join(TEXT))?;
     }
 
     for (at, own) in class.graded.iter().enumerate() {
         let heading = &recipients.headings[at];
         let counted = &class.graded[heading.counted];
         let files = files(own, counted, &class.grading, &heading.text, &folders.join(counted.folder()));
-        files.write_file(&folders.join(&own.name), TEXT)?;
+        save(&folders.join(&own.name).join(TEXT), &files.0[TEXT].bytes)?;
         let members = recipients.groups.get(&at);
         for (name, number) in members.into_iter().flatten() {
             all.0.extend(for_moodle(&own.origin, name, *number, &files).0);
@@ -44,9 +46,9 @@ pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Resul
     }
     for (path, files) in [(out.join(ZIP), all), (out.join(GROUP_ZIP), by_group)] {
         if files.0.is_empty() {
-            let _not_there = fs::remove_file(path);
+            discard(&path)?;
         } else {
-            fs::write(&path, zip(&files)?).with_context(|| format!("cannot write `{}`", path.display()))?;
+            save(&path, zip(&files)?)?;
         }
     }
     Ok(())

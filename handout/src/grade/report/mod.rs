@@ -10,10 +10,9 @@ pub(super) mod publish;
 pub(super) mod recipients;
 
 use std::fmt::Write;
-use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use format::junit;
 
 use crate::console::count;
@@ -21,21 +20,15 @@ use crate::grade::report::recipients::Recipients;
 use crate::grade::review::questions::Question;
 use crate::grade::review::student::Student;
 use crate::grade::store::class::{self, Class};
+use crate::grade::store::files::save;
 use crate::grade::store::grades::{Graded, Grading, cents};
 use crate::grade::store::log;
 
 pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
 
-pub(super) fn save(path: &Path, text: &str) -> Result<()> {
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder)?;
-    }
-    fs::write(path, text).with_context(|| format!("cannot write `{}`", path.display()))
-}
-
 /// Saves a table. Excel needs a byte order mark to read it as UTF-8.
 fn save_csv(path: &Path, text: &str) -> Result<()> {
-    save(path, &format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
+    save(path, format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
 }
 
 /// Writes the reports of a class: those of each submission, and those of all together. `attention` has the things that need a person.
@@ -71,13 +64,11 @@ pub(super) fn write(
 /// Writes the reports of one submission, which may still be running.
 pub(super) fn write_one(graded: &Graded, grading: &Grading, heading: &str, out: &Path) -> Result<()> {
     let folder = out.join("submissions").join(&graded.name);
-    // Another program may read this file at any time.
-    let part = folder.join("results.part");
-    save(&part, &gradescope::results(graded, grading, &out.join("submissions").join(graded.folder()))?)?;
-    fs::rename(&part, folder.join("results.json")).context("cannot write the results")?;
+    let results = gradescope::results(graded, grading, &out.join("submissions").join(graded.folder()))?;
+    save(&folder.join("results.json"), results)?;
     let suites = graded.suites.iter().map(|suite| (&*suite.suite, suite.tests.iter().collect()));
-    save(&folder.join("junit.xml"), &junit::of_submission(&suites.collect::<Vec<_>>()))?;
-    save(&folder.join("index.html"), &html::submission(graded, grading, heading, &out.canonicalize()?))
+    save(&folder.join("junit.xml"), junit::of_submission(&suites.collect::<Vec<_>>()))?;
+    save(&folder.join("index.html"), html::submission(graded, grading, heading, &out.canonicalize()?))
 }
 
 /// Returns the text that is printed at the end.
@@ -107,6 +98,8 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::grade::review::students;
     use crate::grade::store::grades::SuiteGrade;

@@ -7,6 +7,7 @@ use std::time::Instant;
 use anyhow::Result;
 
 use crate::console::{count, listed, note, say};
+use crate::grade::folder;
 use crate::grade::marks::names::Target;
 use crate::grade::marks::{self, Applied, Fault, Marks};
 use crate::grade::report::{self, changes};
@@ -20,7 +21,7 @@ use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::grades::Graded;
-use crate::grade::store::{log, shard};
+use crate::grade::store::{files, log, shard};
 
 /// A class whose reports are written, or withheld.
 #[derive(Debug)]
@@ -28,7 +29,7 @@ pub(crate) struct Published<'a> {
     out: &'a Path,
     pub(crate) class: Class,
     pub(crate) marks: Applied,
-    students: Vec<Student>,
+    pub(crate) students: Vec<Student>,
     gradebook: Option<Gradebook>,
     /// The things that need a person.
     pub(crate) attention: Vec<Question>,
@@ -67,29 +68,34 @@ pub(crate) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     let Decided { students, marks, gradebook, recipients, mut attention, .. } = decided;
     attention
         .extend(decisions.unreachable_policy(&class).and_then(|text| Question::of_policy(text, &decisions)));
-    let others = downloads.all_questions(&class.graded).chain(other_tests(&class));
+    let others =
+        downloads.all_questions(&class.graded).chain(questions::other_tests(&class).map(|(text, _)| text));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
 
     let warnings = warnings(&class, roster, &decisions, &marks);
     let is_withheld = match marks.fault {
         Some(Fault::Invalid) => true,
-        // A first grading may lack students or tests that the marks name, and has no gradebook to spoil.
-        Some(Fault::Unfit) => out.join(GRADEBOOK).exists(),
+        // Without a roster there is no gradebook to spoil. A trial may lack students or tests that the marks name.
+        Some(Fault::Unfit) => gradebook.is_some(),
         None => false,
     };
     let changes = changes::find(&class, &students, roster, out);
 
+    folder::withdraw_grades(out)?;
     if !is_withheld {
         if is_whole {
             ties.write(out)?;
             attention.extend(waiting);
         }
         report::write(&class, &students, &recipients, &attention, out)?;
-        gradebook.as_ref().map(|book| report::save(&out.join(GRADEBOOK), &book.csv)).transpose()?;
     }
-    // `mark` finishes a withheld run, and needs its roster for that.
-    roster.map(|roster| roster.keep(out, gradebook.as_ref().filter(|_| !is_withheld))).transpose()?;
+
+    // `mark` finishes a withheld run, and needs its roster for that. The roster records the grades before anybody can import them.
+    let written = gradebook.as_ref().filter(|_| !is_withheld);
+    roster.map(|roster| roster.keep(out, written)).transpose()?;
+    written.map(|book| files::save(&out.join(GRADEBOOK), &book.csv)).transpose()?;
+
     let deductions = deductions.unwrap_or_default();
     Ok(Published {
         out,
@@ -142,19 +148,6 @@ fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
     interrupted.chain(lacking.map(|text| Question { answer: answer(&text), ..Question::new(text) })).collect()
 }
 
-/// Returns a doubt if some results were carried over from a grading with other tests.
-fn other_tests(class: &Class) -> Option<String> {
-    let tests = class.grading.fingerprint();
-    let differs = |one: &&Graded| {
-        let is_partial = class.grading.missing_in(&one.suites).next().is_some();
-        one.carried.as_ref().is_some_and(|own| *own != tests || is_partial)
-    };
-    let names = listed(class.graded.iter().filter(differs).map(|one| &one.name));
-    (!names.is_empty()).then(|| {
-        format!("still graded on the earlier tests: {names}; `regrade` runs the new ones ({tests:.8})")
-    })
-}
-
 /// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results
 /// takes the ties of the `earlier` one.
 pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<()> {
@@ -181,12 +174,12 @@ pub(crate) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
 }
 
 impl Published<'_> {
-    /// Prints the end of a grading, which fails only if it is `strict`.
+    /// Prints the end of a grading, and returns what [`conclude`](Self::conclude) does.
     pub(crate) fn summarize(&self, started: Instant, strict: bool) -> bool {
         if !self.is_withheld {
             say(report::summary(&self.class, started.elapsed().as_secs()).trim_end());
         }
-        self.conclude(strict) || !strict
+        self.conclude(strict)
     }
 
     /// Prints the problems of the marks, and the files that were not written because of them.
@@ -199,7 +192,9 @@ impl Published<'_> {
         let reports = format!("{gradebook}grades.csv and the class's other reports");
         let out = self.out.display();
         note(format!("error: `{out}/{}` has an error, so {reports} were not written", marks::FILE));
-        note(format!("the test results are kept; correct the file, and run `mark` on `{out}`"));
+        note(format!(
+            "there is nothing to import, but the test results are kept; correct the file, and run `mark` on `{out}`"
+        ));
     }
 
     /// Prints the late work that the grades do not show.
@@ -247,7 +242,7 @@ impl Published<'_> {
             let file = self.out.join(marks::FILE);
             say(format!("once you have checked a case, add its lines to {} and run `mark`", file.display()));
         }
-        if let Some(Gradebook { column, read, restored, .. }) = &self.gradebook {
+        if let Some(Gradebook { column, read, restored, left_out, .. }) = &self.gradebook {
             say(format!("columns read from the roster: {}", listed(read)));
             if !restored.is_empty() {
                 say(format!("columns kept from your earlier roster: {}", listed(restored)));
@@ -256,6 +251,14 @@ impl Published<'_> {
                 self.students.iter().filter(|one| one.is_absent).map(|one| one.name.as_str()).collect();
             if !absent.is_empty() {
                 say(format!("{} without a submission: {}", count(absent.len(), "student"), listed(absent)));
+            }
+            if !left_out.is_empty() {
+                say(format!("left out of the gradebook: {}", left_out.len()));
+            }
+            for student in &self.students {
+                if let Some(why) = student.row.and_then(|row| left_out.get(&row)) {
+                    say(format!("  {}", listed([format!("{}: {why}", student.name)])));
+                }
             }
             say(format!("the gradebook: {} ({column})", self.out.join(GRADEBOOK).display()));
         }

@@ -63,6 +63,9 @@ fn heading(
         [] | [None] => format!("{}: no grade in the gradebook\n", own.name),
         _ => format!("{}: the members have different grades; see the gradebook\n", own.name),
     };
+    if readers.iter().any(|one| one.is_provisional) {
+        text += "This grade is provisional: the course staff have yet to review it.\n";
+    }
     if counted != at {
         text += &format!("Another upload counts instead of this one: {}\n", class.graded[counted].name);
     }

@@ -151,7 +151,14 @@ pub(crate) struct Fall {
     cause: &'static str,
 }
 
+const EXPORTED: &str = "the roster had a higher grade in this column";
+
 impl Fall {
+    /// Returns whether the higher grade is one that the platform had before the first gradebook.
+    pub(crate) fn is_from_export(&self) -> bool {
+        self.cause == EXPORTED
+    }
+
     pub(crate) fn reason(&self) -> Reason {
         let shares = format!("from {:.9} to {:.9}", self.shares[0], self.shares[1]);
         Reason::Fell { from: self.from.to_string(), to: self.to.to_string(), shares, cause: self.cause }
@@ -163,7 +170,7 @@ impl Baselines {
         self.students.is_empty()
     }
 
-    /// Takes the grades that a first gradebook replaces as baselines, for as long as the roster has them.
+    /// Takes the grades that precede a first gradebook as baselines, for as long as the roster has them.
     pub(crate) fn add_exported(&mut self, (roster, matches): (&Roster, &Matches), all: f64) {
         for (row, entry) in &matches.entries {
             let key = key(roster, *row);
@@ -237,7 +244,7 @@ impl Baselines {
 
 fn cause(old: &Standing, new: &Standing) -> &'static str {
     match (&old.work, &new.work) {
-        _ if old.is_exported => "the roster had a higher grade in this column",
+        _ if old.is_exported => EXPORTED,
         (Some(_), None) => "no submission counts for this student any more",
         _ if old.team != new.team && old.work != new.work => {
             "the team has changed, and another submission counts now"

@@ -7,7 +7,7 @@ use crate::grade::marks::Applied;
 use crate::grade::marks::late::Ruling;
 use crate::grade::marks::names::Target;
 use crate::grade::review::paste;
-use crate::grade::review::reason::Reason;
+use crate::grade::review::reason::{IMPORT_FIRST, Reason};
 use crate::grade::roster::{Matches, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, cents};
@@ -31,6 +31,20 @@ impl Deducted<'_> {
         let scale = self.roster.scale(self.class.points());
         earlier_upload(&self.class.graded[at], &self.rulings[at], scale, self.exported(row, at))
             .filter(|_| !self.has_total(at))
+    }
+
+    /// Asks before new points replace a lowered grade, since nothing tells the penalty from an edit.
+    pub(crate) fn new_points(&self, row: usize, at: usize) -> Option<Reason> {
+        let points = self.scaled(self.class.graded[at].earned());
+        let grade = self.roster.deduction_in_the_way(row, points)?;
+        let student = self.roster.identifiers(row).next().unwrap_or_else(|| self.roster.student(row));
+
+        Some(Reason::MayBeTooLow {
+            text: format!(
+                "the work now earns {points}, but the platform's {grade} may be an edit, and not only its late penalty"
+            ),
+            remedy: paste::alternative(&paste::overwrite(&student, &grade, points)),
+        })
     }
 
     fn lowered_total(&self, row: usize, at: usize) -> Option<Reason> {
@@ -92,11 +106,7 @@ pub(crate) fn earlier_upload(
     } else {
         ("an earlier one", "remove the penalty on the platform")
     };
-    let advice = if has_improved {
-        "# Import, export and run `mark`. This flag ends unless the penalty leaves less.\n"
-    } else {
-        ""
-    };
+    let advice = if has_improved { IMPORT_FIRST } else { "" };
     let set_total = paste::alternative(&paste::total(&graded.name, &points.to_string()));
     Some(Reason::MayBeTooLow {
         text: format!("the latest upload counts, but {upload} earned {earlier} and may be worth more"),

@@ -10,6 +10,7 @@ use crate::grade::review::paste;
 use crate::grade::review::reason::{self, Reason};
 use crate::grade::review::student::{self, Student};
 use crate::grade::roster::{Matches, Problem, Roster};
+use crate::grade::store::class::Class;
 use crate::grade::store::grades::Graded;
 
 /// A flag for review.
@@ -50,6 +51,22 @@ impl Question {
 /// Returns the question about a submission whose results `--since` could not carry over. Settling it drops the submission.
 pub(crate) fn only_earlier(name: &str) -> String {
     format!("only the earlier grading has {name}; grade it with --resume, unless it was withdrawn")
+}
+
+/// Returns a doubt if some results were carried over from a grading with other tests, and the names of those submissions.
+pub(crate) fn other_tests(class: &Class) -> Option<(String, BTreeSet<&String>)> {
+    let tests = class.grading.fingerprint();
+    let differs = |one: &&Graded| {
+        let is_partial = class.grading.missing_in(&one.suites).next().is_some();
+        one.carried.as_ref().is_some_and(|own| *own != tests || is_partial)
+    };
+
+    let names = BTreeSet::from_iter(class.graded.iter().filter(differs).map(|one| &one.name));
+    let text = format!(
+        "still graded on the earlier tests: {}; `regrade` runs the new ones ({tests:.8})",
+        listed(&names)
+    );
+    (!names.is_empty()).then_some((text, names))
 }
 
 /// Makes the questions about a class.

@@ -11,6 +11,9 @@ pub(crate) const HOME_RUN: &str = "its author had";
 pub(crate) const NEW_UPLOAD: &str = "a new upload counts instead of a replacement";
 pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
 pub(crate) const OLD_TIME: &str = "the upload has changed since its `[[submitted]]`";
+/// The remedy of a doubt that only the platform can settle.
+pub(crate) const IMPORT_FIRST: &str =
+    "# Import, export and run `mark`. This flag ends unless the penalty leaves less.\n";
 /// The cause of a fall that a late policy would prevent.
 pub(crate) const LATE_UPLOAD: &str = "another upload counts now, which may be late";
 
@@ -91,6 +94,11 @@ impl Reason {
             self,
             Self::UngradedEarlierWork | Self::OtherCommit { .. } | Self::ExtensionWithoutCommit { .. }
         )
+    }
+
+    /// Returns whether only an import can show if the grade is right. It is higher than the one that the platform has.
+    pub(crate) fn needs_import(&self) -> bool {
+        matches!(self, Self::MayBeTooLow { remedy, .. } if remedy.starts_with(IMPORT_FIRST))
     }
 
     /// Returns whether `[[submitted]]` has the time of another upload.

@@ -16,6 +16,8 @@ pub(crate) struct Student {
     pub(crate) computed: f64,
     /// The cell of the gradebook, or without a roster the points. Every report shows this.
     pub(crate) grade: Option<String>,
+    /// Whether that grade is in doubt, and so is not imported.
+    pub(crate) is_provisional: bool,
     /// The grade before a fall that is neither explained nor accepted.
     pub(crate) fallen_from: Option<f64>,
     /// Whether the submission is late.

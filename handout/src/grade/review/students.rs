@@ -13,11 +13,11 @@ use crate::grade::review::enrollment::notice_returns;
 use crate::grade::review::falls::{self, Baselines, Fall, Standings};
 use crate::grade::review::paste;
 use crate::grade::review::platform::{self, Deducted};
-use crate::grade::review::questions::{Question, Questions};
+use crate::grade::review::questions::{self, Question, Questions};
 use crate::grade::review::reason::{Reason, Stored};
 use crate::grade::review::student::Student;
 use crate::grade::review::ties::{Asked, Stale, Ties, Uploads};
-use crate::grade::roster::{Entry, Gradebook, Matches, Roster};
+use crate::grade::roster::{Entry, Gradebook, LeftOut, Matches, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::grades::{Graded, cents, total};
 
@@ -107,9 +107,11 @@ pub(crate) fn decide(
         }
 
         let points = students.iter().filter_map(|student| student.row.zip(student.points)).collect();
-        let book = roster.fill(&points, class.points())?;
+        let held_back = review.held_back(roster, &students);
+        let book = roster.fill(&points, class.points(), &held_back, |problem| marks.settles(problem))?;
         for (at, row) in matches.entries.keys().enumerate() {
             students[at].grade = book.grades.get(row).cloned();
+            students[at].is_provisional = book.left_out.get(row).is_some_and(LeftOut::is_in_doubt);
             if let Some(why) = book.skipped.get(row).filter(|why| !marks.settles(why)) {
                 by_doubt.entry(Reason::Skipped(why)).or_default().push(at);
                 students[at].doubts.push(Reason::Skipped(why));
@@ -292,6 +294,24 @@ impl Review<'_> {
         undone.into_iter().chain(cell).filter(|one| !self.overwrites(roster, row, one.kept_grade())).collect()
     }
 
+    /// Returns the rows that have points, but must not be imported.
+    fn held_back(&self, roster: &Roster, students: &[Student]) -> BTreeMap<usize, LeftOut> {
+        let outdated = questions::other_tests(self.class).filter(|(text, _)| !self.marks.settles(text));
+        let outdated = outdated.map(|(_, names)| names).unwrap_or_default();
+
+        let reason = |student: &Student, row: usize| {
+            let is_flagged = student.doubts.iter().any(|doubt| !doubt.needs_import())
+                || student.submission.as_ref().is_some_and(|name| outdated.contains(name));
+            if is_flagged {
+                return Some(LeftOut::Flagged);
+            }
+            let lowered =
+                roster.deducted_grade(row).filter(|grade| !self.overwrites(roster, row, Some(grade)));
+            lowered.map(|grade| LeftOut::OnPlatform(grade.to_owned()))
+        };
+        students.iter().filter_map(|one| Some((one.row?, reason(one, one.row?)?))).collect()
+    }
+
     fn concerns(&self, at: usize) -> Vec<Reason> {
         if self.applied.disowned.contains(&at) {
             return self.of_marks(Target::Submission(at)).collect();
@@ -342,7 +362,11 @@ impl Review<'_> {
                     remedy: paste::alternative(&paste::team(&latest.name, latest.tested(), &[])),
                 });
             }
-            doubts.extend(self.deducted.iter().flat_map(|deducted| deducted.doubts(row, at)));
+            if let Some(deducted) = &self.deducted {
+                let is_overwritten = self.overwrites(roster, row, roster.deducted_grade(row));
+                doubts.extend(deducted.doubts(row, at));
+                doubts.extend(deducted.new_points(row, at).filter(|_| !is_overwritten));
+            }
         } else {
             if self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some() {
                 doubts.push(Reason::inspect("no submission, but an extension"));
@@ -361,8 +385,8 @@ impl Review<'_> {
     fn fall(&self, roster: &Roster, row: usize, entry: &Entry) -> Option<Reason> {
         let fall = self.falls.get(&falls::key(roster, row))?;
         let is_known = self.is_complete || entry.submission.is_some();
-        let is_overwritten =
-            entry.submission.is_none() && self.overwrites(roster, row, roster.grade(row).as_deref());
+        let is_overwritten = (entry.submission.is_none() || fall.is_from_export())
+            && self.overwrites(roster, row, roster.grade(row).as_deref());
         let deducted = self.deducted.as_ref().zip(entry.submission);
         let is_covered = !self.kept_grades(roster, row, entry).is_empty()
             || deducted.is_some_and(|(deducted, at)| deducted.earlier_upload(row, at).is_some());

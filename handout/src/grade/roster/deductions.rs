@@ -20,6 +20,19 @@ impl Roster {
         number(self.deducted.get(&row).unwrap_or(&cell))
     }
 
+    /// Returns a late student's grade in the export, if it is lower than the imported one. A person may have lowered it, too.
+    pub(crate) fn deducted_grade(&self, row: usize) -> Option<&str> {
+        self.deducted.get(&row).map(String::as_str)
+    }
+
+    /// Returns that grade if it may stand for other points than these, which the platform then lacks.
+    pub(crate) fn deduction_in_the_way(&self, row: usize, points: f64) -> Option<String> {
+        let exported = self.deducted_grade(row)?;
+        let key = self.key(row);
+        let mut written = self.kept.history.as_ref()?.all(&key).filter_map(|grade| number(grade));
+        written.any(|grade| grade != points && Some(grade) > number(exported)).then(|| exported.to_owned())
+    }
+
     /// Returns the roster with the grades that were imported for late students, and a line for each deduction that this undoes.
     pub(crate) fn before_deductions(&self, matches: &Matches, class: &[Graded]) -> (Self, Vec<String>) {
         let mut roster = self.clone();

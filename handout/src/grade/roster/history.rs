@@ -90,9 +90,14 @@ impl History {
         undone
     }
 
+    /// Returns the grades that the gradebooks gave a student, the oldest first.
+    pub(super) fn all(&self, student: &str) -> impl Iterator<Item = &String> {
+        self.books.iter().filter_map(move |book| book.get(student))
+    }
+
     /// Returns whether any gradebook gave a student this grade.
     pub(super) fn has(&self, student: &str, grade: &String) -> bool {
-        self.books.iter().any(|book| book.get(student) == Some(grade))
+        self.all(student).any(|written| written == grade)
     }
 
     /// Returns the last grade that the grader gave a student.
@@ -142,7 +147,7 @@ impl History {
 
     /// Returns the written grade that has lost as much as an earlier one. It is not known which gradebooks were imported, so any may be.
     fn with_same_deduction(&self, student: &str, known: &Deduction, exported: &str) -> Option<&String> {
-        let written = Vec::from_iter(self.books.iter().filter_map(|book| book.get(student)));
+        let written = Vec::from_iter(self.all(student));
         let loss = |written: &str, exported: &str| Some(cents(number(written)? - number(exported)?));
 
         let fits = |grade: &&String| {
@@ -159,13 +164,14 @@ impl History {
         self.deductions.insert(cell.student, deduction);
     }
 
-    /// Adds the grades that were written over an export with these students.
+    /// Adds the grades that were decided for an export with these students. Those that are `held_back` were not written.
     pub(super) fn add(
         &mut self,
         heading: &str,
         students: &BTreeSet<String>,
         mut export: Cells,
-        written: Cells,
+        mut written: Cells,
+        held_back: &BTreeSet<String>,
     ) {
         let (own, undone) = (self.own(&export), self.undone(students, &export));
         self.typed.retain(|key, typed| {
@@ -182,6 +188,7 @@ impl History {
         self.replaceable = export;
         heading.clone_into(&mut self.heading);
         let mut book = self.books.last().cloned().unwrap_or_default();
+        written.retain(|key, _| !held_back.contains(key));
         book.extend(written);
         self.books.retain(|other| *other != book);
         self.books.push(book);

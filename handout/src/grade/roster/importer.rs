@@ -2,8 +2,7 @@
 
 use anyhow::Result;
 
-use super::column;
-use super::table::{Role, Table, number};
+use super::table::{Table, number};
 
 /// The columns that Canvas expects first, in this order. Some are optional.
 const CANVAS_STUDENT: [&str; 9] = [
@@ -52,7 +51,7 @@ impl Importer {
     pub(super) fn own_headings(self) -> &'static [&'static str] {
         match self {
             Self::Canvas => &CANVAS_STUDENT,
-            Self::Moodle => &["Identifier", "Grade"],
+            Self::Moodle => &["Identifier", "Grade", "Maximum Grade", "Last modified (grade)"],
             Self::Brightspace => &["OrgDefinedId", "Username", END_OF_LINE],
             Self::Blackboard | Self::Unknown => &[],
         }
@@ -118,24 +117,24 @@ impl Importer {
         }
     }
 
-    /// Returns the file to import. It lacks the columns that an instructor has added, where they would become assignments or errors.
-    pub(super) fn file(self, mut table: Table, points: usize) -> Result<String> {
-        let is_kept = |at: &usize| {
-            *at == points
-                || !matches!(table.roles[*at], Role::Team | Role::Group | Role::Submitted | Role::DaysLate)
+    /// Returns the file to import: some rows, with the points and the columns that identify a student. The platform would store any
+    /// other column, and so undo what has changed there since the export.
+    pub(super) fn file(self, roster: &Table, rows: &[usize], points: usize) -> Result<String> {
+        let is_needed = |at: &usize| {
+            let is_demanded = self.own_headings().contains(&&*roster.header[*at]);
+            *at == points || roster.roles[*at].identifies() || is_demanded
         };
-        let mut columns = Vec::from_iter(0..table.header.len());
-        match self {
-            Self::Canvas if has_canvas_header(&table) => columns = canvas_columns(&table, points),
-            Self::Brightspace | Self::Blackboard => columns.retain(is_kept),
-            _ => {}
+        let mut columns = Vec::from_iter((0..roster.header.len()).filter(is_needed));
+        if self == Self::Canvas && has_canvas_header(roster) {
+            // It would take an added column of IDs for an assignment.
+            let position = |heading: &&str| roster.header.iter().position(|other| other == heading);
+            columns = CANVAS_STUDENT.iter().filter_map(position).chain([points]).collect();
         }
-        columns.sort_by_key(|at| Some(*at) == table.column(END_OF_LINE));
-        table.roles = columns.iter().map(|at| table.roles[*at]).collect();
-        for row in table.rows.iter_mut().chain([&mut table.header]) {
-            *row = columns.iter().map(|at| row[*at].clone()).collect();
-        }
-        let csv = table.to_csv()?;
+        columns.sort_by_key(|at| Some(*at) == roster.column(END_OF_LINE));
+
+        let cells = |row: &Vec<String>| Vec::from_iter(columns.iter().map(|at| row[*at].clone()));
+        let rows = rows.iter().map(|row| &roster.rows[*row]);
+        let csv = to_csv([&roster.header].into_iter().chain(rows).map(cells), roster.delimiter)?;
         // Excel needs a byte order mark to read UTF-8, but Canvas would take it for a part of `LastName`.
         let is_marked = !csv.is_ascii() && (self != Self::Canvas || csv.starts_with("Student"));
         Ok(if is_marked { format!("\u{feff}{csv}") } else { csv })
@@ -155,23 +154,15 @@ fn is_canvas_total(heading: &str) -> bool {
     ["Current", "Final", "Override"].into_iter().any(has)
 }
 
-/// Returns the columns that Canvas can have exported, and that of the points. Its notes lie between the section and the assignments.
-fn canvas_columns(table: &Table, points: usize) -> Vec<usize> {
-    let all = || 0..table.header.len();
-    let maxima = (0..table.rows.len()).find(|row| table.is_points_possible(*row)).map(|row| &table.rows[row]);
-    let is_assignment = |at: &usize| {
-        let has_maximum =
-            maxima.is_some_and(|row| !table.roles[*at].identifies() && number(&row[*at]).is_some());
-        *at == points || has_maximum || column::assignment(&table.header[*at]).is_some()
-    };
-    let student = CANVAS_STUDENT.iter().filter_map(|heading| all().find(|at| table.header[*at] == *heading));
-    let notes = table.column("Section").map_or(0, |at| at + 1)..all().find(is_assignment).unwrap_or(points);
-    let is_note = |at: &usize| {
-        notes.contains(at)
-            && table.roles[*at] == Role::Other
-            && !CANVAS_STUDENT.contains(&&*table.header[*at])
-    };
-    student
-        .chain(all().filter(|at| is_note(at) || is_assignment(at) || is_canvas_total(&table.header[*at])))
-        .collect()
+fn to_csv(rows: impl Iterator<Item = Vec<String>>, delimiter: u8) -> Result<String> {
+    // Students choose their own names, and a spreadsheet would run a formula.
+    let is_formula =
+        |cell: &str| cell.len() > 1 && cell.starts_with(['=', '+', '-', '@']) && number(cell).is_none();
+    let safe = |cell: String| if is_formula(cell.trim()) { format!("'{cell}") } else { cell };
+
+    let mut writer = csv::WriterBuilder::new().delimiter(delimiter).from_writer(Vec::new());
+    for row in rows {
+        writer.write_record(row.into_iter().map(safe))?;
+    }
+    Ok(String::from_utf8(writer.into_inner()?)?)
 }

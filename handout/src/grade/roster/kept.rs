@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Read;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 
 use super::added::Added;
@@ -90,7 +90,9 @@ impl Roster {
                     !matches!(bytes[..], [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, ..]),
                     "it is a workbook; save it as CSV"
                 );
-                kept.text = portable::decode(&bytes).into_owned();
+                kept.text = portable::text(&bytes)
+                    .map_err(|error| anyhow!("{error} (\"CSV UTF-8\" in Excel)"))?
+                    .into_owned();
             }
             if let Some(before) = &before {
                 kept.added = kept.added.after(before, &Table::parse(&kept.text)?);
@@ -151,7 +153,7 @@ impl Roster {
                 written.insert(self.key(row), normal(&book.rows[in_book][column]));
             }
         }
-        Some(self.history_with(written))
+        Some(self.history_with(written, &[].into()))
     }
 
     /// Keeps it in a folder of results, with the grades of its gradebook, for later runs of `mark` and `grade`.

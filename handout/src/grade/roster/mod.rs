@@ -1,8 +1,9 @@
-//! The roster of a class, and the gradebook: the same table with one column filled, ready for import.
+//! The roster of a class, with the grades that it has on the platform.
 
 mod added;
 mod column;
 mod deductions;
+mod gradebook;
 mod history;
 mod identity;
 mod importer;
@@ -32,6 +33,7 @@ use index::Index;
 use kept::Kept;
 use table::{Role, Table, number};
 
+pub(crate) use gradebook::{Gradebook, LeftOut};
 pub(crate) use matching::{Entry, Matches, Problem};
 
 /// The gradebook's file in a folder of results.
@@ -40,7 +42,7 @@ pub(crate) const GRADEBOOK: &str = "gradebook.csv";
 /// The options of `grade` and `mark` for the gradebook.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct GradebookOptions {
-    /// A CSV of the students, up to 32 MiB: an export of Canvas or Moodle, or your own. It is written back as gradebook.csv
+    /// A CSV of the students, up to 32 MiB: an export of Canvas or Moodle, or your own. The file to import is gradebook.csv
     #[arg(long, value_name = "FILE")]
     pub(crate) roster: Option<PathBuf>,
     /// The column to fill or add [default: `Grade`, `Points`, `Score`, or the only assignment if it is empty; else a new one]
@@ -72,24 +74,6 @@ pub(crate) struct Roster {
     undone: Cells,
     /// The exported grades that the platform's late policy has lowered, by row. The table has the imported ones.
     deducted: BTreeMap<usize, String>,
-}
-
-/// A filled roster.
-#[derive(Debug)]
-pub(crate) struct Gradebook {
-    pub(crate) csv: String,
-    /// The filled column, in words.
-    pub(crate) column: String,
-    /// The headings of the other columns that have a meaning.
-    pub(crate) read: Vec<String>,
-    /// The headings of those that are taken from an earlier roster.
-    pub(crate) restored: Vec<String>,
-    pub(crate) problems: Vec<String>,
-    /// The rows that the platform would not import, with the reasons.
-    pub(crate) skipped: BTreeMap<usize, &'static str>,
-    /// The filled cells, by row. All other reports take their grades from here.
-    pub(crate) grades: BTreeMap<usize, String>,
-    history: History,
 }
 
 /// Returns the same text for each spelling of a grade.
@@ -170,9 +154,9 @@ impl Roster {
         rows.map(|row| self.key(row)).collect()
     }
 
-    fn history_with(&self, written: Cells) -> History {
+    fn history_with(&self, written: Cells, held_back: &BTreeSet<String>) -> History {
         let mut history = self.kept.history.clone().unwrap_or_default();
-        history.add(&self.table.header[self.column], &self.shown(), self.grades(), written);
+        history.add(&self.table.header[self.column], &self.shown(), self.grades(), written, held_back);
         history
     }
 
@@ -204,9 +188,8 @@ impl Roster {
         self.grade(row).filter(|grade| self.own.get(&key) == Some(grade) || history.has(&key, grade))
     }
 
-    /// Returns a row's grade if a person may have given it, and it differs from these scaled points. The first gradebook replaces any grade.
+    /// Returns a row's grade if a person may have given it, and it differs from these scaled points.
     pub(crate) fn changed_grade(&self, row: usize, points: f64) -> Option<String> {
-        self.kept.history.as_ref()?;
         self.grade(row)
             .filter(|grade| self.own.get(&self.key(row)) != Some(grade) && number(grade) != Some(points))
     }
@@ -371,62 +354,5 @@ impl Roster {
             .chain(delay.map(|delay| Clue::new(delay, "Moodle's status")))
             .chain(cells(Role::Modified).map(|at| Clue::new(Time::At(at), "Moodle's last modification")))
             .collect()
-    }
-
-    /// Fills in the points of some rows. `all` is the maximum of the tests.
-    pub(crate) fn fill(&self, points: &BTreeMap<usize, f64>, all: f64) -> Result<Gradebook> {
-        let (mut table, column) = (self.table.clone(), self.column);
-        let most = self.kept.out_of.unwrap_or(all);
-        let (scale, importer) = (self.scale(all), Importer::of(&table));
-        let decimal = if table.delimiter == b';' { "," } else { "." };
-        let cell = |points: f64| cents(points).to_string().replace('.', decimal);
-        let stated = self.stated_maximum;
-        if let Some(row) =
-            (0..table.rows.len()).find(|row| stated.is_none() && table.is_points_possible(*row))
-        {
-            table.rows[row][column] = cell(most);
-        }
-        let mut problems = Vec::from_iter(self.question.clone());
-        if let Some(stated) = stated.filter(|stated| *stated != most && self.kept.out_of.is_none()) {
-            problems.push(format!("the roster's maximum is {stated} and the tests have {all} points; `--out-of {stated}` scales them, `--out-of {all}` keeps them"));
-        }
-        problems.extend(importer.refusal(&table, column));
-        for row in
-            self.table.students().filter(|row| self.is_ungraded(*row) || self.own_grade(*row).is_some())
-        {
-            if let Some(grade) = self.undone_grade(row) {
-                table.rows[row][column] = number(grade).map_or_else(|| grade.clone(), cell);
-            }
-        }
-        let mut skipped = BTreeMap::new();
-        for (row, points) in points {
-            table.rows[*row][column] = cell(points * scale);
-            skipped.extend(importer.skips(&table, *row, column, stated).map(|why| (*row, why)));
-        }
-        // A person's grade remains theirs while the computed points happen to equal it.
-        let is_written = |row: &&usize| {
-            self.kept.history.is_none()
-                || self.own.contains_key(&self.key(**row))
-                || self.grade(**row) != Some(normal(&table.rows[**row][column]))
-        };
-        let written =
-            points.keys().filter(is_written).map(|row| (self.key(*row), normal(&table.rows[*row][column])));
-        let mut history = self.history_with(written.collect());
-
-        let filled = self.table.students().filter(|row| !column::is_blank(&table.rows[*row][column]));
-        let grades = BTreeMap::from_iter(filled.map(|row| (row, normal(&table.rows[row][column]))));
-        history.shown = Some(grades.iter().map(|(row, grade)| (self.key(*row), grade.clone())).collect());
-
-        let read = table
-            .header
-            .iter()
-            .zip(&table.roles)
-            .filter(|(_, role)| !matches!(role, Role::Other | Role::Grade));
-        let read = read.map(|(heading, _)| heading.clone()).collect();
-        let column =
-            format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
-        let csv = importer.file(table, self.column)?;
-        let restored = self.kept.added.headings.values().cloned().collect();
-        Ok(Gradebook { csv, column, read, restored, problems, skipped, grades, history })
     }
 }

@@ -1,4 +1,4 @@
-//! A roster as a table: read from any CSV that a platform or a spreadsheet saves, and written for import.
+//! A roster as a table, read from any CSV that a platform or a spreadsheet saves.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -247,25 +247,5 @@ impl Table {
     /// Returns a student's number in a worksheet.
     pub(super) fn participant(&self, row: usize) -> Option<u64> {
         self.cells(row, Role::Id).find_map(|id| id.strip_prefix("Participant")?.trim().parse().ok())
-    }
-
-    /// Returns the file.
-    pub(super) fn to_csv(&self) -> Result<String> {
-        let mut writer = csv::WriterBuilder::new().delimiter(self.delimiter).from_writer(Vec::new());
-        // Instructors wrote these cells, and the import would keep a quote that is added to them.
-        let (is_canvas, feedback) =
-            (self.is_canvas(), self.column("Feedback comments").filter(|_| self.is_worksheet()));
-        let is_imported = |at: usize| Some(at) == feedback || is_canvas && self.roles[at] == Role::Other;
-        for row in [&self.header].into_iter().chain(&self.rows) {
-            // Students choose their own names, and a spreadsheet would run a formula.
-            let is_formula = |cell: &str| {
-                cell.len() > 1 && cell.starts_with(['=', '+', '-', '@']) && number(cell).is_none()
-            };
-            let safe = |(at, cell): (usize, &String)| {
-                if is_formula(cell.trim()) && !is_imported(at) { format!("'{cell}") } else { cell.clone() }
-            };
-            writer.write_record(row.iter().enumerate().map(safe))?;
-        }
-        Ok(String::from_utf8(writer.into_inner()?)?)
     }
 }

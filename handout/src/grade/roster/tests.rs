@@ -37,11 +37,11 @@ fn moodle(name: &str, id: u64) -> (&str, Origin) {
 }
 
 #[test]
-fn canvas_gets_its_export_back_however_it_was_saved() {
+fn canvas_gets_one_assignment_however_its_export_was_saved() {
     let export = "Student|ID|SIS Login ID|Section|Lab 0 (7)|Lab 1 (8)\n|||||Manual Posting\n    Points Possible||||10.00|5.00\n\
                   \"Lee, Kim\"|11|kl1|A|9.50|\n\"Lee, Kim\"|12|kl2|A||\n\"Roe, Zoë\"|13|zr|A||EX\n=1+1|14|x|A|-1|\n";
-    let expected = "Student,ID,SIS Login ID,Section,Lab 0 (7),Lab 1 (8)\n,,,,,Manual Posting\n    Points Possible,,,,10.00,5.00\n\
-                    \"Lee, Kim\",11,kl1,A,9.50,0\n\"Lee, Kim\",12,kl2,A,,1\n\"Roe, Zoë\",13,zr,A,,EX\n'=1+1,14,x,A,-1,0\nroezoë: not in the roster";
+    let expected = "Student,ID,SIS Login ID,Section,Lab 1 (8)\n    Points Possible,,,,5.00\n\
+                    \"Lee, Kim\",11,kl1,A,0\n\"Lee, Kim\",12,kl2,A,1\n'=1+1,14,x,A,0\nroezoë: not in the roster";
     for delimiter in [",", ";", "\t"] {
         for saved in [
             export.to_owned(),
@@ -61,9 +61,9 @@ fn canvas_gets_its_export_back_however_it_was_saved() {
     }
     let added = filled(export, Kept::default(), &[canvas("leekim", 11)], "");
     assert!(
-        added.contains("(8),Points\n")
-            && added.contains("5.00,5\n")
-            && added.contains("9.50,,1\n")
+        added.contains("Section,Points\n")
+            && added.contains("Possible,,,,5\n")
+            && added.contains("kl1,A,1\n")
             && added.contains("in a new column"),
         "{added}"
     );
@@ -75,11 +75,11 @@ fn moodle_is_matched_by_participant_team_or_name() {
                  Participant 2,Kim Lee,Default group,,100\nParticipant 3,Ann,Red,,100\nParticipant 4,Bo,Red,,100\n";
     let class = [moodle("Kim Lee", 2), moodle("Red", 1)];
     insta::assert_snapshot!(filled(sheet, Kept { out_of: Some(100.0), ..Kept::default() }, &class, ""), @"
-    Identifier,Full name,Group,Grade,Maximum Grade
-    Participant 1,Kim Lee,Default group,0,100
-    Participant 2,Kim Lee,Default group,20,100
-    Participant 3,Ann,Red,40,100
-    Participant 4,Bo,Red,40,100
+    Identifier,Full name,Grade,Maximum Grade
+    Participant 1,Kim Lee,0,100
+    Participant 2,Kim Lee,20,100
+    Participant 3,Ann,40,100
+    Participant 4,Bo,40,100
     ");
     assert!(
         filled(sheet, Kept::default(), &class, "")
@@ -87,11 +87,8 @@ fn moodle_is_matched_by_participant_team_or_name() {
     );
     let export = "First name,Last name,Assignment: Lab (Real),Course total (Real)\nKim,Lee,-,-\nKim,Lee,-,-\nZoë,de Roe,-,-\nTotal,,,\n";
     insta::assert_snapshot!(filled(export, Kept::default(), &[moodle("Kim Lee", 2), moodle("de Roe Zoe\u{308}", 3)], ""), @"
-    First name,Last name,Assignment: Lab (Real),Course total (Real)
-    Kim,Lee,-,-
-    Kim,Lee,-,-
-    Zoë,de Roe,2,-
-    Total,,,
+    First name,Last name,Assignment: Lab (Real)
+    Zoë,de Roe,2
     Kim Lee: fits several rows of the roster (Kim Lee, Kim Lee)
     ");
 }
@@ -103,18 +100,16 @@ fn teams_share_a_submission_and_tutorial_groups_do_not() {
     let class = [plain("7"), canvas("cyd", 21), canvas("dee", 22), plain("lab1-eve")];
     let kept = || Kept { out_of: Some(2.5), ..Kept::default() };
     insta::assert_snapshot!(filled(roster, kept(), &class, ""), @"
-    E-mail;id;team;group;Points
-    ada@x;007;;Mon;0,5
-    bob@x;;;Mon;
-    cyd@x;21;T;;1,5
-    dee@x;22;T;;1,5
-    eve@x;;;;
+    E-mail;id;Points
+    ada@x;007;0,5
+    cyd@x;21;1,5
+    dee@x;22;1,5
     lab1-eve: not in the roster (perhaps eve@x)
     bob@x: no submission, but one is not in the roster
     ");
     let decided =
         filled(roster, kept(), &class, "[[team]]\nsubmission = 'lab1-eve'\nmembers = ['eve', 'bob@x']");
-    assert!(decided.contains("bob@x;;;Mon;2\n") && decided.ends_with("eve@x;;;;2\n"), "{decided}");
+    assert!(decided.contains("bob@x;;2\n") && decided.ends_with("eve@x;;2\n"), "{decided}");
 }
 
 #[test]

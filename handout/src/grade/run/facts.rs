@@ -12,6 +12,7 @@ use crate::grade::intake::origin::Origin;
 use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::late;
 use crate::grade::marks::{self, Marks};
+use crate::grade::migration;
 use crate::grade::options::Options;
 use crate::grade::review::students;
 use crate::grade::roster::Roster;
@@ -46,7 +47,10 @@ impl<'a> Facts<'a> {
         };
         // They are copied only when the log begins, so that a failed run leaves no copy that can become outdated.
         let marks = match (Marks::read(out)?, &earlier) {
-            (None, Some(earlier)) if options.since.is_some() => Marks::read(&earlier.folder)?,
+            (None, Some(earlier)) if options.since.is_some() => {
+                migration::convert_marks(&earlier.folder)?;
+                Marks::read(&earlier.folder)?
+            }
             (own, _) => own,
         };
         let marks = marks.unwrap_or_default();

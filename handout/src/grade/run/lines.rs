@@ -15,6 +15,7 @@ use crate::grade::run::one::{Grader, Work};
 use crate::grade::run::slot::Locator;
 use crate::grade::run::time::Budget;
 use crate::grade::run::traces;
+use crate::grade::store::files::save;
 use crate::grade::store::grades::SuiteGrade;
 use crate::results::Record;
 
@@ -60,7 +61,7 @@ pub(crate) fn add(
         };
         let new = said.lines().take(LINES_MAX).map(|line| format!("  {}", portable::printable(line)));
         record.block.splice(old, new);
-        fs::write(folder.join(&path), &trace)?;
+        save(&folder.join(&path), &trace)?;
         traces::export(slot, lab, record, &trace, Path::new(&path), folder)?;
     }
     Ok(())

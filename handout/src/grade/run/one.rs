@@ -17,6 +17,7 @@ use crate::grade::run::settle::settle;
 use crate::grade::run::slot::{Built, Refusal, Slot};
 use crate::grade::run::time::{Budget, Deadline};
 use crate::grade::run::{lines, sources, traces};
+use crate::grade::store::files::save;
 use crate::grade::store::grades::{
     Graded, Grading, SuiteGrade, Visibility, Worth, cause, earlier_folder, total,
 };
@@ -136,7 +137,7 @@ impl Grader<'_> {
         let program = match built {
             Built::Yes(program) => program,
             Built::No(Refusal { first, why, .. }) => {
-                fs::write(folder.join(format!("{}-compiler.txt", suite.name)), &*portable::printable(&why))?;
+                save(&folder.join(format!("{}-compiler.txt", suite.name)), &*portable::printable(&why))?;
                 let (name, verdict) = (&suite.name, Judgement::Fail);
                 let grade = SuiteGrade::without_run(name, tests, verdict, cause::NO_PROGRAM, &first);
                 return Ok(Some(SuiteGrade { problem: Some(why), ..grade }));
@@ -145,7 +146,7 @@ impl Grader<'_> {
         slot.set(tree)?;
         let run = slot.run(suite, &program, only, deadline)?;
         let output = [&*run.ended.stdout, &*run.ended.stderr].join("\n");
-        fs::write(folder.join(format!("{}-output.txt", suite.name)), &*portable::printable(&output))?;
+        save(&folder.join(format!("{}-output.txt", suite.name)), &*portable::printable(&output))?;
         let mut grade = settle(&suite.name, tests, &run, deadline.is_over());
         for record in &mut grade.tests {
             traces::keep(slot, self.lab.as_deref(), record, &suite.name, folder)?;

@@ -24,8 +24,8 @@ use crate::grade::store::downloads::Downloads;
 use crate::grade::store::earlier::Earlier;
 use crate::grade::store::grades::{Graded, Grading, Version, earlier_folder, total};
 use crate::grade::store::log::Log;
-use crate::grade::store::{shard, stored};
-use crate::grade::{marks, report};
+use crate::grade::store::shard;
+use crate::grade::{folder, marks, report};
 use crate::parallel::{in_jobs, locked};
 
 /// A run of `grade` with its open log.
@@ -79,6 +79,7 @@ impl<'a> Pending<'a> {
         }
         publish::tie_before_grading(out, facts.earlier_folder())?;
         let log = Log::open(out, &selected, options.resume)?;
+        folder::withdraw_grades(out)?;
         Earlier::keep(facts.earlier.as_ref(), out)?;
         let times = Ties::read(out)?.times;
         Ok(Self { facts, course, selected, available, counted, times, log: Mutex::new(log) })
@@ -132,7 +133,7 @@ impl<'a> Pending<'a> {
 
             let files = earlier.folder.join("submissions").join(name);
             if files.exists() {
-                stored::copy(&files, &options.out.join("submissions").join(name))?;
+                sources::copy_all(&files, &options.out.join("submissions").join(name))?;
             }
             let mut carried = old.clone();
             carried.all_suites().for_each(|grade| self.counted.reweigh(grade));

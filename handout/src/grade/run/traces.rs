@@ -1,12 +1,12 @@
 //! Keeps the traces of failures, with pages and transcripts of them.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
 
 use crate::grade::report::cluster;
 use crate::grade::run::slot::Slot;
+use crate::grade::store::files::save;
 use crate::results::Record;
 
 /// The largest trace that is kept, and the largest page of one.
@@ -33,8 +33,7 @@ pub(crate) fn keep(
     let Some(trace) = record.trace.take() else { return Ok(()) };
     let Some(bytes) = slot.left(&trace, MOST_TRACE) else { return Ok(()) };
     let path = path(suite, &record.test);
-    fs::create_dir_all(folder.join("traces"))?;
-    fs::write(folder.join(&path), &bytes)?;
+    save(&folder.join(&path), &bytes)?;
     cluster::note_rule(record, &bytes);
     if let Some(lab) = lab {
         export(slot, lab, record, &bytes, Path::new(&path), folder)?;
@@ -57,7 +56,7 @@ pub(crate) fn export(
     {
         if let Some(bytes) = slot.export(lab, trace, format, most)? {
             let path = path.with_extension(ending);
-            fs::write(folder.join(&path), bytes)?;
+            save(&folder.join(&path), bytes)?;
             *named = Some(path.display().to_string());
         }
     }

@@ -2,15 +2,14 @@
 //! that was graded again keeps its earlier record, and every record names its handout.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
 use crate::grade::review::reason::Stored;
 use crate::grade::store::grades::{Graded, Grading, Regraded, SuiteGrade, Worth, total};
-use crate::grade::store::{log, shard, stored};
+use crate::grade::store::{files, log, shard, stored};
 use crate::manifest;
 use crate::results::{Record, without_marks};
 
@@ -62,10 +61,7 @@ impl Earlier {
         let path = out.join(FILE);
         match earlier {
             Some(earlier) => stored::write(&path, earlier),
-            None => {
-                let _not_there = fs::remove_file(&path);
-                Ok(())
-            }
+            None => files::discard(&path),
         }
     }
 
@@ -164,8 +160,7 @@ impl Earlier {
                 if !from.is_file() {
                     continue;
                 }
-                fs::create_dir_all(to.parent().unwrap_or(folder))?;
-                fs::copy(&from, &to).with_context(|| format!("cannot copy `{}`", from.display()))?;
+                files::copy(&from, &to)?;
             }
             *named = Some(path);
         }

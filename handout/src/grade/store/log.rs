@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
-use std::io::{Seek, SeekFrom, Write};
+use std::io::{BufRead, BufReader, Seek, SeekFrom, Write};
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use serde::Serialize;
 
+use crate::grade::store::files;
 use crate::grade::store::grades::{Graded, Grading, SCHEMA};
 
 /// The file's name, in the folder of results.
@@ -34,9 +35,16 @@ pub(crate) struct Log {
 
 /// Reads a log, or a `results.jsonl`, which has the same lines. A line that was cut is left out.
 pub(crate) fn read(path: &Path) -> Result<(Grading, Submissions)> {
-    let text = portable::read_text(path).with_context(|| format!("cannot read `{}`", path.display()))?;
+    let text = portable::read_lossy(path).with_context(|| format!("cannot read `{}`", path.display()))?;
     let (grading, [done, _]) = parse(path, whole_lines(text.as_bytes()))?;
     Ok((grading, done))
+}
+
+/// Returns whether a folder has a log, however damaged, and so is a grading folder.
+pub(crate) fn is_in(out: &Path) -> bool {
+    let mut first = Vec::new();
+    let read = File::open(out.join(FILE)).and_then(|file| BufReader::new(file).read_until(b'\n', &mut first));
+    read.is_ok() && portable::decode(&first).contains(r#""record":"grading""#)
 }
 
 /// Returns the lines that have an end: the last one may have been cut when the grader was killed.
@@ -100,6 +108,11 @@ impl Log {
                 );
             }
             records = before;
+        }
+
+        if old.is_empty() {
+            // The record that this begins tells the folder from one of an earlier release.
+            files::save(&path, "")?;
         }
         let mut file = OpenOptions::new()
             .create(true)

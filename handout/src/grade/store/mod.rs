@@ -3,6 +3,7 @@
 pub(super) mod class;
 pub(super) mod downloads;
 pub(super) mod earlier;
+pub(super) mod files;
 pub(super) mod grades;
 pub(super) mod log;
 pub(super) mod shard;

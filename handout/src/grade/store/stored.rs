@@ -8,6 +8,8 @@ use anyhow::{Context, Result, ensure};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::grade::store::files;
+
 /// Reads a JSON file whose format is at most `schema`.
 pub(crate) fn read<T: DeserializeOwned>(path: &Path, schema: u32) -> Result<T> {
     let name = path.display();
@@ -19,13 +21,10 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path, schema: u32) -> Result<T> {
 
 /// Replaces a JSON file in one step, so that an interrupted run leaves the old one.
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<()> {
-    let part = path.with_extension("part");
-    fs::write(&part, serde_json::to_vec(value)?)
-        .and_then(|()| fs::rename(&part, path))
-        .with_context(|| format!("cannot write `{}`", path.display()))
+    files::save(path, serde_json::to_vec(value)?)
 }
 
-/// Replaces a file or a folder by a copy with the same times and permissions. An interrupted run leaves no partial copy there.
+/// Replaces a file or a folder of a build by a copy with the same times and permissions. An interrupted run leaves no partial copy there.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     let part = to.with_file_name(".copy");
     let _not_there = fs::remove_dir_all(&part).or_else(|_| fs::remove_file(&part));

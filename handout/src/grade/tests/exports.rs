@@ -22,11 +22,39 @@ fn a_grade_that_was_changed_on_the_platform_stays() {
         out.roster = export("90.00", "0.00");
         let uploads = [("a.zip", 20), ("b.zip", 30)];
         out.grade(&uploads).gives("? 30", "its 90 stays");
-        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["90.00", "75"]);
+        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["75"]);
         out.regrade().grade(&uploads).gives("? 31", "its 90 stays");
         out.roster = export("", "75");
         out.mark().gives("20 30", "");
     }
+}
+
+#[test]
+fn so_does_one_that_was_typed_before_the_first_run() {
+    let mut out = Folder::new(export("25", "30"), "").with("--column=Lab");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]).gives("? 30", "its 25 stays");
+    assert_eq!(out.imported(), [None, None]);
+
+    assert_eq!(out.uncomment().gives("20 30", "").imported(), [Some("20".to_owned()), None]);
+}
+
+#[test]
+fn a_flagged_grade_is_imported_only_after_its_review() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 0), ("b.zip", 30)]).gives("0? 30", "RAR");
+    assert_eq!(out.imported(), [None, Some("30".to_owned())]);
+    assert!(out.read("submissions/a/feedback.txt").contains("provisional"));
+
+    assert_eq!(out.paste().gives("0 30", "").last_column("gradebook.csv"), ["0", "30"]);
+    assert!(!out.read("submissions/a/feedback.txt").contains("provisional"));
+}
+
+#[test]
+fn a_grade_that_was_never_in_a_gradebook_is_not_the_graders() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 0), ("b.zip", 30)]);
+    out.roster = export("0", "30");
+    assert_eq!(out.grade(&[("a.zip", 20), ("b.zip", 30)]).gives("? 30", "its 0 stays").imported()[0], None);
 }
 
 #[test]
@@ -59,7 +87,8 @@ fn the_chosen_column_is_remembered() {
     out.grade(&[("a.zip", 20)]);
     for heading in ["Lab (7)", "Echo (7)"] {
         out.roster = format!("{CANVAS},{heading},Next (8)\nA,1,a,X,20,\nB,2,b,X,0,\n");
-        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), out.roster);
+        let expected = format!("{CANVAS},{heading}\nA,1,a,X,20\nB,2,b,X,0\n");
+        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), expected);
     }
     out.roster = export("", "").replace("Lab (7)", "Next (8)");
     let error = format!("{:#}", Facts::read(&out.prepare()).unwrap_err());
@@ -105,7 +134,7 @@ fn a_kept_scale_ends_when_the_maximum_changes() {
     out.grade(&[("a.zip", 20)]).gives("20", "");
     out.options.pop();
     out.roster = out.roster.replace("100", "200");
-    out.mark().gives("20", "`--out-of 200` scales them");
+    assert_eq!(out.mark().gives("20", "`--out-of 200` scales them").imported(), [None]);
 }
 
 #[test]
@@ -122,16 +151,17 @@ fn a_restored_team_does_not_outvote_the_last_import() {
 #[test]
 fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
     let mut out = Folder::new(export("", "0"), "").with("--column=Lab");
+    out.marks += "[[overwrite]]\nstudent = 'b'\nplatform_grade = 0\n";
     out.grade(&[("a.zip", 20), ("b.zip", 30)]);
     out.roster = export("38", "EX");
     out.mark().gives("? ", "its 38 stays");
     for (a, b) in [("20", "30"), ("20", "30"), ("", "0"), ("", "0")] {
         out.roster = export(a, b);
-        let book = out.mark().gives("? ?", "a person had given 38").last_column("gradebook.csv");
-        assert_eq!(book[0], "38");
+        assert_eq!(out.mark().gives("? ?", "a person had given 38").imported(), [None, None]);
+        assert_eq!(out.grades[0], "38");
     }
     out.roster = export("20", "30");
-    assert_eq!(out.mark().last_column("gradebook.csv"), ["38", "EX"]);
+    assert_eq!(out.mark().grades, ["38", "EX"]);
     out.paste().changes(&[]);
     out.uncomment().gives("20 30", "").changes(&["A: 38 → 20", "B: EX → 30"]);
 }
@@ -161,7 +191,7 @@ fn a_restored_grade_outlasts_an_export_without_its_row() {
         out.roster = roster;
         out.mark();
     }
-    assert_eq!(out.gives("? 30", "a person had given 20").last_column("gradebook.csv"), ["20", "30"]);
+    assert_eq!(out.gives("? 30", "a person had given 20").last_column("gradebook.csv"), ["30"]);
 }
 
 #[test]

@@ -135,8 +135,8 @@ fn a_worse_run_a_later_time_and_a_smaller_scale_are_flagged() {
 #[test]
 fn a_first_gradebook_in_the_column_of_another_lab_is_flagged() {
     let mut out = Folder::new(format!("{CANVAS},Lab (7),Next (8)\nA,1,a,X,35,"), "").with("--column=Lab");
-    out.grade(&[("a.zip", 20)]).gives("20?", "fell from 35 to 20");
-    out.paste().gives("20?", "a higher grade in this column");
+    out.grade(&[("a.zip", 20)]).gives("?", "its 35 stays");
+    assert_eq!(out.imported(), [None]);
 
     out.options.pop();
     out.with("--column=Next").mark().gives("20", "");

@@ -1,5 +1,6 @@
 //! A folder of results that is graded without compiling: each upload states its points, of 40.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -100,6 +101,8 @@ pub(super) struct Folder {
     pub(super) fixes: u8,
     /// The points that t02 now gives besides, as on a less busy machine.
     pub(super) luck: u8,
+    /// Each student's grade in the last reports, whether or not the gradebook has it.
+    pub(super) grades: Vec<String>,
     pub(super) printed: Vec<String>,
     pub(super) attention: Vec<Question>,
     pub(super) warnings: Vec<String>,
@@ -115,6 +118,7 @@ impl Folder {
             options,
             fixes: 0,
             luck: 0,
+            grades: Vec::new(),
             printed: Vec::new(),
             attention: Vec::new(),
             warnings: Vec::new(),
@@ -205,6 +209,14 @@ impl Folder {
 
     fn publish(&mut self, roster: Option<&Roster>) -> &Self {
         let published = publish(self.dir.path(), roster).unwrap();
+        assert_eq!(
+            self.path().join("gradebook.csv").exists(),
+            roster.is_some() && !published.is_withheld && published.class.grading.shard.is_none()
+        );
+        if !published.is_withheld {
+            let in_roster = published.students.iter().filter(|student| student.row.is_some());
+            self.grades = in_roster.map(|student| student.grade.clone().unwrap_or_default()).collect();
+        }
         self.attention = published.attention;
         self.printed = published.changes;
         self.warnings = published.warnings;
@@ -240,6 +252,24 @@ impl Folder {
     pub(super) fn last_column(&self, file: &str) -> Vec<String> {
         let rows = csv::Reader::from_path(self.path().join(file)).unwrap().into_records().map(Result::unwrap);
         rows.map(|row| row[row.len() - 1].to_owned()).collect()
+    }
+
+    /// Returns the gradebook's cell for each row of the export, if it has that row.
+    pub(super) fn imported(&self) -> Vec<Option<String>> {
+        let rows = |file: &str| {
+            let text = self.read(file);
+            let mut reader = csv::Reader::from_reader(text.trim_start_matches('\u{feff}').as_bytes());
+            Vec::from_iter(reader.deserialize::<BTreeMap<String, String>>().map(Result::unwrap))
+        };
+        let book = rows("gradebook.csv");
+        let column =
+            self.read("gradebook.csv").lines().next().unwrap().rsplit(',').next().unwrap().to_owned();
+
+        let cell = |student: BTreeMap<String, String>| {
+            let fits = |(heading, cell): (&String, &String)| *heading == column || student[heading] == *cell;
+            Some(book.iter().find(|row| row.iter().all(fits))?[&column].clone())
+        };
+        rows("export.csv").into_iter().map(cell).collect()
     }
 
     /// Asserts each student's points, with a `?` for those who are listed, and a part of the reasons. An empty reason expects an empty list.

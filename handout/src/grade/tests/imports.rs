@@ -7,7 +7,7 @@ fn a_gradebook_has_the_columns_that_its_platform_expects() {
     for (roster, expected) in [
         (
             "Student,team,ID,SIS Login ID,Section,Notes,email,Lab (7),Final Score,TA\nA,Red,1,a,X,n,a@x,,9,t",
-            "Student,ID,SIS Login ID,Section,Notes,Lab (7),Final Score\nA,1,a,X,n,30,9\n",
+            "Student,ID,SIS Login ID,Section,Lab (7)\nA,1,a,X,30\n",
         ),
         (
             "LastName,FirstName,ID,SIS Login ID,Section,Lab (7)\nÅ,B,1,a,X,",
@@ -20,15 +20,25 @@ fn a_gradebook_has_the_columns_that_its_platform_expects() {
         ("Username,team,Lab [Total Pts: 40] |7\na,Red,", "Username,Lab [Total Pts: 40] |7\na,30\n"),
         (
             "Lab (7),Quiz,SECTION,id,student\n40,5,,,Points Possible\n,4,X,1,A",
-            "Student,ID,Section,Lab (7),Quiz\nPoints Possible,,,40,5\nA,1,X,30,4\n",
+            "Student,ID,Section,Lab (7)\nPoints Possible,,,40\nA,1,X,30\n",
         ),
-        ("id,team\na,Équipe", "\u{feff}id,team,Lab\na,Équipe,30\n"),
+        ("id,name,team,Quiz\na,É,Red,4", "\u{feff}id,name,Lab\na,É,30\n"),
     ] {
-        for roster in [roster, expected] {
+        for roster in [roster, &expected.replace(",30", ",")] {
             let mut out = Folder::new(roster, "").with("--column=Lab");
             assert_eq!(out.grade(&[("a.zip", 30)]).gives("30", "").read("gradebook.csv"), expected);
         }
     }
+}
+
+/// Moodle's importer demands the time of the grade, and stores any feedback that a worksheet has.
+#[test]
+fn a_worksheet_overwrites_no_comments() {
+    let roster = format!(
+        "{WORKSHEET},Status,Last modified (grade),Feedback comments\nParticipant 1,A,,40,Submitted,-,old"
+    );
+    let book = Folder::new(roster, "").grade(&[("a.zip", 30)]).read("gradebook.csv");
+    assert_eq!(book, format!("{WORKSHEET},Last modified (grade)\nParticipant 1,A,30,40,-\n"));
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn grade(term: &Term, out: &mut Folder, downloads: &tempfile::TempDir) {
 }
 
 /// Returns the platform's grades after an import. If it deducts, it takes 4 points a day.
-fn import(term: &Term, out: &Folder) -> Vec<String> {
+fn import(term: &Term, out: &Folder, before: &[String]) -> Vec<String> {
     let uploads = term.parties.iter().flat_map(|party| party.members.iter().map(|_| &party.upload));
     let deduct = |(cell, upload): (String, &Option<(jiff::Zoned, u8)>)| match (cell.parse::<f64>(), upload) {
         (Ok(points), Some((at, _))) if out.marks.starts_with(BY_PLATFORM) && *at > term.due => {
@@ -59,7 +59,9 @@ fn import(term: &Term, out: &Folder) -> Vec<String> {
         }
         _ => cell,
     };
-    out.last_column("gradebook.csv").into_iter().zip(uploads).map(deduct).collect()
+    let cells = out.imported().into_iter().zip(uploads).enumerate();
+    let kept = |row: usize| before.get(row).cloned().unwrap_or_default();
+    cells.map(|(row, (cell, upload))| cell.map_or_else(|| kept(row), |cell| deduct((cell, upload)))).collect()
 }
 
 #[test]
@@ -71,13 +73,14 @@ fn a_late_upload_never_lowers_a_grade_without_a_flag() {
                 let (mut term, downloads) = (punctual_term(*platform, seed), tempfile::tempdir().unwrap());
                 let mut out = Folder::new(term.roster(), policy);
                 grade(&term, &mut out, &downloads);
-                let mut grades = import(&term, &out);
+                let mut grades = import(&term, &out, &[]);
 
                 for round in 1..ROUNDS {
                     upload_late(&mut term, round);
                     out.roster = export(&term, &grades);
                     grade(&term, &mut out, &downloads);
-                    let before = std::mem::replace(&mut grades, import(&term, &out));
+                    let before = grades;
+                    grades = import(&term, &out, &before);
                     out.roster = export(&term, &grades);
                     out.mark();
 
@@ -129,7 +132,7 @@ fn fixing_a_test_gives_the_grades_of_a_term_in_which_it_was_always_right() {
             }
 
             let students = [&right, &fixed].map(|out| out.read("students.csv"));
-            let [expected, grades] = [&right, &fixed].map(|out| out.last_column("gradebook.csv"));
+            let [expected, grades] = [&right, &fixed].map(|out| &out.grades);
             assert_eq!(grades, expected, "{}\n{}", term.dice.0, students.concat());
             earlier_counts += students[1].matches("the earlier work that counts").count();
             drop(old);

@@ -20,7 +20,22 @@ fn shown(cell: &str) -> &str {
     if cell.is_empty() { "no grade" } else { cell }
 }
 
-/// Asserts that the class page and the feedback have the `cells` of the gradebook.
+/// Asserts that the gradebook has the `grades` of the reports, and none of a flagged student.
+pub(super) fn only_certain_grades_are_imported(
+    imported: &[Option<String>],
+    grades: &[String],
+    flags: &[String],
+) {
+    assert_eq!(imported.len(), grades.len());
+    for ((cell, grade), flags) in imported.iter().zip(grades).zip(flags) {
+        assert!(
+            cell.as_ref().is_none_or(|cell| cell == grade && flags.is_empty()),
+            "{cell:?} {grade} {flags}"
+        );
+    }
+}
+
+/// Asserts that the class page and the feedback have these `cells`.
 pub(super) fn reports_agree(out: &Path, cells: &[String]) {
     let mut by_submission = BTreeMap::<String, Vec<&str>>::new();
     for ([name, grade, submission], cell) in page(out).into_iter().zip(cells) {

@@ -44,12 +44,12 @@ const UNFIT: [&str; 6] = [
 fn graded() -> Folder {
     let mut out = Folder::new(ROSTER, LATE);
     out.grade(&UPLOADS[..1]);
-    assert_eq!(out.last_column("gradebook.csv"), ["36", ""]);
+    assert_eq!(out.last_column("gradebook.csv"), ["36"]);
     out
 }
 
-fn reports(out: &Folder) -> [String; 5] {
-    ["gradebook.csv", "grades.csv", "students.csv", "results.jsonl", "index.html"].map(|file| out.read(file))
+fn reports(out: &Folder) -> [String; 4] {
+    ["grades.csv", "students.csv", "results.jsonl", "index.html"].map(|file| out.read(file))
 }
 
 /// Corrects the marks, and expects all grades from a `mark` without options.
@@ -60,7 +60,7 @@ fn assert_recovers(out: &Folder, grades: [&str; 2]) {
 }
 
 #[test]
-fn marking_and_resuming_keep_the_reports() {
+fn marking_and_resuming_keep_the_reports_and_leave_nothing_to_import() {
     for marks in invalid().into_iter().chain(UNFIT.map(str::to_owned)) {
         let mut out = graded();
         let before = reports(&out);
@@ -68,6 +68,7 @@ fn marking_and_resuming_keep_the_reports() {
         out.marks = marks;
 
         assert!(!mark(out.path(), &out.prepare().outcome).unwrap(), "{}", out.marks);
+        assert!(!out.path().join("gradebook.csv").exists(), "{}", out.marks);
         assert_eq!(reports(&out), before, "{}", out.marks);
         assert_eq!(reports(out.grade(&UPLOADS)), before, "{}", out.marks);
         assert_eq!(out.read("submissions/a/feedback.txt"), feedback);
@@ -78,7 +79,7 @@ fn marking_and_resuming_keep_the_reports() {
 #[test]
 fn a_new_folder_gets_no_grades_from_invalid_marks() {
     let old = graded();
-    for marks in invalid() {
+    for marks in invalid().into_iter().chain(UNFIT[1..].iter().map(ToString::to_string)) {
         for (mut out, grade) in [(Folder::new(ROSTER, ""), "30"), (old.regrade(), "31")] {
             out.marks.clone_from(&marks);
             out.grade(&UPLOADS);
@@ -92,7 +93,7 @@ fn a_new_folder_gets_no_grades_from_invalid_marks() {
 }
 
 #[test]
-fn a_merge_keeps_the_reports_and_fails_only_if_it_is_strict() {
+fn a_merge_keeps_the_reports_and_fails() {
     let mut shard = Folder::new(ROSTER, LATE).with("--shard=1/1");
     let shards = [shard.grade(&UPLOADS).path().to_owned()];
     for strict in [false, true] {
@@ -101,7 +102,8 @@ fn a_merge_keeps_the_reports_and_fails_only_if_it_is_strict() {
         out.marks = LATE.replace("Berlin", "Berln");
 
         let outcome = Outcome { strict, ..out.prepare().outcome };
-        assert_eq!(merge(&shards, out.path(), true, &outcome).unwrap(), !strict);
+        assert!(!merge(&shards, out.path(), true, &outcome).unwrap());
+        assert!(!out.path().join("gradebook.csv").exists());
         assert_eq!(reports(&out), before);
         assert_recovers(&out, ["36", "30"]);
     }
@@ -117,6 +119,7 @@ fn an_unreadable_file_stops_a_run_before_it_begins() {
         for error in [mark(out.path(), &options.outcome).unwrap_err(), Facts::read(&options).unwrap_err()] {
             assert!(error.to_string().starts_with("no grades were written"), "{error}");
         }
+        assert!(!out.path().join("gradebook.csv").exists());
         assert_eq!(reports(&out), before);
     };
 
@@ -148,8 +151,6 @@ fn other_problems_are_only_listed() {
     let mut out = graded();
     out.roster = ROSTER.replace("2026-02-10 12:00", "soon");
     out.grade(&UPLOADS).gives("36 30?", "not an unambiguous time");
-
-    Folder::new(ROSTER, format!("{}\n{LATE}", UNFIT[1])).grade(&UPLOADS).gives("36 30", "`eve`");
 }
 
 #[test]
@@ -175,7 +176,8 @@ fn a_student_with_a_new_address_has_not_left() {
     assert_eq!(out.grade(&UPLOADS[..1]).last_column("gradebook.csv"), ["40"]);
 
     out.roster = out.roster.replace("old", "new");
-    assert_eq!(out.mark().last_column("gradebook.csv"), ["40"]);
+    assert!(!out.mark().path().join("gradebook.csv").exists());
+    assert_eq!(out.grades, ["40"]);
 }
 
 #[test]

@@ -22,13 +22,28 @@ fn the_platforms_penalty_freezes_no_grade() {
         [("26.00", 30, 40), ("36", 40, 20), ("16", 20, 24), ("20", 24, 35), ("35", 35, 38)]
     {
         out.roster = export(exported, "30");
-        out.mark().gives(&format!("{old} 30"), "").changes(&[]);
+        out.mark().changes(&[]);
+        assert_eq!(out.grades, [old.to_string(), "30".to_owned()]);
+
         out.again("a", Some(new)).unwrap().changes(&[&format!("A: {old} → {new}")]);
-        out.mark().gives(&format!("{new} 30"), "").changes(&[]);
+        out.uncomment().gives(&format!("{new} 30"), "").changes(&[]);
+        assert_eq!(out.imported()[0], Some(new.to_string()));
     }
 
     let feedback = out.read("submissions/a_1/feedback.txt");
     assert!(feedback.starts_with("a_1: 38 of 40") && feedback.contains("before the platform's late penalty"));
+}
+
+/// The grader cannot tell 12 for the penalty from 12 that somebody has typed.
+#[test]
+fn a_lowered_grade_is_replaced_only_on_request() {
+    let mut out = class(BY_PLATFORM);
+    out.roster = export("12", "30");
+    assert_eq!(out.mark().gives("30 30", "").imported()[0], None);
+
+    out.again("a", Some(40)).unwrap();
+    assert_eq!(out.paste().gives("40? 30", "the platform's 12 may be an edit").imported()[0], None);
+    assert_eq!(out.uncomment().gives("40 30", "").imported()[0].as_deref(), Some("40"));
 }
 
 #[test]
@@ -39,8 +54,8 @@ fn grades_that_a_person_gave_still_stay() {
             out.roster = export(late, "25");
             out.mark();
         }
-        let book = out.mark().gives("? ?", "changed on the platform").last_column("gradebook.csv");
-        assert_eq!(book, [exports[exports.len() - 1], "25"]);
+        assert_eq!(out.mark().gives("? ?", "changed on the platform").imported(), [None, None]);
+        assert_eq!(out.grades, [exports[exports.len() - 1], "25"]);
     }
 }
 
@@ -53,8 +68,8 @@ fn the_setting_is_offered_and_works_afterwards() {
 
     out.again("a", Some(40)).unwrap();
     out.marks += BY_PLATFORM;
-    out.mark().gives("40 30", "");
-    out.mark().gives("40 30", "");
+    out.mark().gives("40? 30", "now earns 40");
+    out.uncomment().gives("40 30", "");
 }
 
 #[test]
@@ -101,6 +116,7 @@ fn only_the_same_deduction_is_recognized_after_a_regrade() {
         out.roster = export("26", "30");
         out.mark();
         out.again("a", Some(40)).unwrap();
+        out.uncomment();
 
         out.roster = export(after_import, "30");
         out.mark().gives(points, reason);

@@ -128,7 +128,7 @@ fn a_total_is_set_whatever_the_other_marks_give() {
 #[test]
 fn only_the_named_grade_of_the_platform_is_overwritten() {
     let mut out = Folder::new("id,Grade\na,7", "");
-    out.grade(&[("a.zip", 20)]).changes(&["a: 7 → 20"]);
+    out.grade(&[("a.zip", 20)]).gives("?", "its 7 stays");
 
     out.marks += "[[overwrite]]\nstudent = 'a'\nplatform_grade = 38";
     out.roster = "id,Grade\na,38".to_owned();

@@ -106,9 +106,9 @@ fn an_award_counts_once_and_replaces_no_grade() {
         (award("c", "design") + &award("d", "design"), "30 30 ? 3", "the grade stays"),
         (award("c", "design") + "[[reviewed]]\nsubmissions = ['c']", "30 30  ", ""),
     ] {
-        let book =
-            Folder::new(roster, marks).grade(&[("a.zip", 30)]).gives(points, reason).read("gradebook.csv");
-        assert!(book.contains("c,,25\n"), "{book}");
+        let mut out = Folder::new(roster, marks);
+        out.grade(&[("a.zip", 30)]).gives(points, reason);
+        assert_eq!((&*out.grades[2], &out.imported()[2]), ("25", &None));
     }
 }
 

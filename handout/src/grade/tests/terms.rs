@@ -47,7 +47,7 @@ impl Instructor {
             roster: out.roster.clone(),
             marks: out.marks.clone(),
             options: out.options.clone(),
-            grades: out.last_column("gradebook.csv"),
+            grades: out.imported().into_iter().map(Option::unwrap_or_default).collect(),
             typed: BTreeMap::new(),
             reviewed: BTreeMap::new(),
             withdrawn: Vec::new(),
@@ -104,10 +104,14 @@ impl Instructor {
             self.steps.push("review");
             self.review();
         }
-        let before = self.out.last_column("gradebook.csv");
+        let before = self.out.grades.clone();
         let event = self.dice.pick(&["import", "type", "extension", "award"]);
         match event {
-            "import" => self.grades = self.out.last_column("gradebook.csv"),
+            "import" => {
+                for (grade, cell) in self.grades.iter_mut().zip(self.out.imported()) {
+                    *grade = cell.unwrap_or(grade.clone());
+                }
+            }
             "type" => {
                 let row = self.dice.below(self.grades.len());
                 self.grades[row] = format!("{}.77", self.dice.below(40));
@@ -139,7 +143,12 @@ impl Instructor {
             self.out.grade_path(download);
         }
 
-        let after = self.out.last_column("gradebook.csv");
+        let after = self.out.grades.clone();
+        laws::only_certain_grades_are_imported(
+            &self.out.imported(),
+            &after,
+            &self.out.last_column("students.csv"),
+        );
         laws::reports_agree(self.out.path(), &after);
         let exported = self.out.last_column("export.csv");
         laws::changes_are_printed(self.out.path(), [&before, &exported, &after], &self.out.printed);
@@ -157,19 +166,21 @@ impl Instructor {
             self.steps,
             both.map(|out| out.read("students.csv")).concat()
         );
-        let [heading, true_heading] =
-            both.map(|out| out.read("gradebook.csv").lines().next().map(str::to_owned));
+        let [heading, true_heading] = both.map(|out| {
+            out.read("gradebook.csv").trim_start_matches('\u{feff}').lines().next().map(str::to_owned)
+        });
         assert_eq!(heading, true_heading, "{context}");
         let [has_stray, needs_stray] = both.map(|out| out.read("index.html").contains("notes.txt"));
         assert_eq!(has_stray, needs_stray, "{context}");
-        let [grades, true_grades] = both.map(|out| out.last_column("gradebook.csv"));
+        let [grades, true_grades] = both.map(|out| &out.grades);
+        let imported = self.out.imported();
         let [doubts, true_doubts] = both.map(|out| out.last_column("students.csv"));
         let students = self.out.read("students.csv");
         let has_earlier =
             Vec::from_iter(students.lines().skip(1).map(|row| row.contains("earlier work that counts")));
         for (row, grade) in grades.iter().enumerate() {
             if let Some(typed) = self.typed.get(&row) {
-                assert_eq!(grade, typed, "row {row} of {context}");
+                assert_eq!((grade, &imported[row]), (typed, &None), "row {row} of {context}");
             } else if has_earlier[row] && *grade != true_grades[row] {
                 // The single grading has never seen that upload.
                 assert!(
@@ -182,6 +193,7 @@ impl Instructor {
                     true_doubts[row].split("; ").all(|doubt| reviewed.contains(doubt)),
                     "row {row} of {context}"
                 );
+                assert!(imported[row].is_some() || *grade == self.grades[row], "row {row} of {context}");
                 // Without its review, the single grading leaves the cell of an absent student empty.
                 assert!(*grade == true_grades[row] || true_grades[row].is_empty(), "row {row} of {context}");
             }

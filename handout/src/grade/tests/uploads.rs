@@ -215,7 +215,7 @@ fn a_total_for_earlier_work_is_flagged_once_that_earns_more() {
 
 #[test]
 fn the_platform_may_deduct_from_a_grade_that_was_imported_before_the_upload() {
-    for (late, after_import, flag) in [(40, "36", ""), (20, "16", "?")] {
+    for (late, after_import, flag) in [(40, "36", ""), (20, "26", "?")] {
         let mut out = Folder::new(export(""), BY_PLATFORM);
         out.grade(&[(PUNCTUAL, 30)]);
         out.roster = export("30");
@@ -311,7 +311,7 @@ fn a_student_takes_no_work_to_another_group() {
 
     out.roster = roster("blue");
     out.grade(&[("red_2_5_a.zip", 40), ("blue_LATE_1_6_a.zip", 20)]);
-    assert_eq!(out.last_column("gradebook.csv"), ["18", "40"]);
+    assert_eq!(out.grades, ["18", "40"]);
 }
 
 #[test]
@@ -322,7 +322,7 @@ fn nor_to_one_that_replaces_their_group_in_the_download() {
 
     out.roster = roster("blue");
     out.grade(&[("blue_LATE_1_6_a.zip", 20)]);
-    assert_eq!(out.last_column("gradebook.csv"), ["18", "18"]);
+    assert_eq!(out.grades, ["18", "18"]);
 }
 
 #[test]
@@ -473,7 +473,7 @@ fn a_student_takes_no_work_to_another_group_in_moodle() {
     fs::remove_dir_all(first.path()).unwrap();
     fs::rename(second.path(), first.path()).unwrap();
     out.grade_path(first.path());
-    assert_eq!(out.read("gradebook.csv").matches(",18,40,").count(), 2);
+    assert_eq!(out.grades, ["18", "18"]);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::grade::run::time::Deadline;
 use crate::manifest::{self, Suite};
 use crate::results;
 use crate::sandbox::jail::{Limits, Mount};
-use crate::sandbox::{Ended, Job};
+use crate::sandbox::{End, Ended, Job};
 
 /// The folders and devices of the machine that an ordinary program needs.
 const MACHINE: [&str; 7] =
@@ -109,7 +109,15 @@ impl Slot {
         let exported = self.seen("page").join("exported").display().to_string();
         job.arguments.extend(["--to", format, "-o", &exported].map(str::to_owned));
         job.limits = Limits { seconds: 60, processor_seconds: 60, output_mib: 1, ..job.limits };
-        self.sandbox.run(&job, &mut || true)?;
+
+        // The page is for the author of the code and for the staff. The viewers of the first handouts have no `--source`.
+        let mut with_source = job.clone();
+        with_source.arguments.extend(["--source", "."].map(str::to_owned));
+        if self.sandbox.run(&with_source, &mut || true)?.end
+            == End::Exited(shell::ExitCode::Usage.number().into())
+        {
+            self.sandbox.run(&job, &mut || true)?;
+        }
         Ok(plain_file(&self.folder.join("page"), "exported", most))
     }
 
