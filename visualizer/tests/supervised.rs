@@ -198,6 +198,16 @@ fn ctrl_c_ends_with_a_report() {
 }
 
 #[test]
+fn ctrl_c_saves_a_checkpoint() {
+    let (child, _) = endless("ctrl-c-saves", |command| _ = command.args(["--checkpoint", "saved"]));
+    kill_process(Pid::from_child(&child), Signal::INT).expect("it runs");
+    let Output { status, stdout, .. } = child.wait_with_output().expect("it ends");
+    let out = String::from_utf8_lossy(&stdout);
+    assert_eq!(status.code(), Some(22), "{out}");
+    assert!(out.contains("\nnext: to continue, use `--resume`"), "{out}");
+}
+
+#[test]
 fn the_driver_ends_when_lab_is_killed() {
     let (mut child, searcher) = endless("killed", |_| {});
     child.kill().expect("it runs");

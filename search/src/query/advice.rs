@@ -106,7 +106,12 @@ impl Query {
     /// Returns the same for any query that has reached a limit, even if that was accepted.
     #[doc(hidden)]
     pub fn ways_further(&self, report: &Report, syntax: Syntax) -> Vec<String> {
-        let Verdict::BudgetSpent(budget) = report.results.verdict else { return Vec::new() };
+        let may_resume = syntax == Syntax::Flags && self.disk.as_ref().is_some_and(Disk::has_progress);
+        let budget = match report.results.verdict {
+            Verdict::BudgetSpent(budget) => budget,
+            Verdict::Canceled if may_resume => return vec!["to continue, use `--resume`".to_owned()],
+            _ => return Vec::new(),
+        };
 
         let mut steps = Vec::new();
         let suggest = |purpose: &str, options: &[Option<Suggested>]| {
@@ -123,7 +128,7 @@ impl Query {
             let options = options.into_iter();
             let call = match syntax {
                 Syntax::Methods => String::from_iter(options.map(Suggested::method)),
-                Syntax::Flags if self.disk.is_some() => {
+                Syntax::Flags if may_resume => {
                     Vec::from_iter(options.map(Suggested::flag)).join(" ") + " --resume"
                 }
                 Syntax::Flags => Vec::from_iter(options.map(Suggested::flag)).join(" "),

@@ -1,11 +1,15 @@
 //! The folder of a search that may outgrow memory: its settings, and everything that can be wrong with it.
 
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The name of the file with the last checkpoint.
 pub(crate) const CHECKPOINT: &str = "checkpoint";
+
+/// The name of the file with the states.
+pub(crate) const STATES: &str = "states";
 
 /// A folder for the states that memory has no room for, and for checkpoints from which the search can continue after its process
 /// has ended in any way.
@@ -16,7 +20,7 @@ pub struct Disk {
     /// Whether to continue the search in the folder. Limits, threads and memory may differ from before; all other settings
     /// must be the same. The program may be another build, if its handlers and predicates behave as before.
     pub resume: bool,
-    /// The time between two checkpoints, at least.
+    /// The time between two checkpoints. A search also writes one when it nears or reaches a limit, or is canceled.
     pub interval: Duration,
 }
 
@@ -30,6 +34,14 @@ impl Disk {
     #[must_use]
     pub fn or_resume(self) -> Self {
         Self { resume: self.resume || self.folder.join(CHECKPOINT).exists(), ..self }
+    }
+
+    /// Returns whether the folder has a search that has saved more than its settings.
+    #[doc(hidden)]
+    pub fn has_progress(&self) -> bool {
+        // Each such checkpoint adds a section to the file of states.
+        let has_states = fs::metadata(self.folder.join(STATES)).is_ok_and(|file| file.len() > 0);
+        has_states && self.folder.join(CHECKPOINT).exists()
     }
 }
 
@@ -48,6 +60,9 @@ pub enum DiskError {
     /// The folder has the files of another search.
     #[error("`{}` has a search already: continue that one, or delete the folder", _0.display())]
     Occupied(PathBuf),
+    /// The folder has a file that a search would replace, and that is not as a search wrote it.
+    #[error("`{}` is not a file of a search, or is damaged: give another folder", _0.display())]
+    Foreign(PathBuf),
     /// The folder has no search that could continue.
     #[error("`{}` has no search to continue", _0.display())]
     Missing(PathBuf),

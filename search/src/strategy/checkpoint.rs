@@ -24,13 +24,14 @@ use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 use crate::config::Config;
 use crate::model::state::State;
 use crate::settings::Settings;
-use crate::storage::disk::{CHECKPOINT, Disk, DiskError};
+use crate::storage::disk::{CHECKPOINT, Disk, DiskError, STATES};
 use crate::storage::space::{Miss, Space};
 use crate::storage::visited::{Section, Store};
 use crate::strategy::engine::{Engine, Learned};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
 
-const STATES: &str = "states";
+/// The next checkpoint, while it is written. The folder may have files of the user, so the name is ours alone.
+const UNFINISHED: &str = "checkpoint.everyorder-tmp";
 
 /// Changes with the format of the files.
 const VERSION: u32 = 7;
@@ -43,6 +44,8 @@ pub(crate) struct Files {
     identity: Identity,
     interval: Duration,
     saved: Instant,
+    /// The size of the search when this process last saved it.
+    saved_size: Size,
     /// The changes to the tables up to the last checkpoint.
     learned: Vec<Section>,
     /// The sum of the hashes of the states after the steps among them that monitors and outboxes have seen.
@@ -51,6 +54,13 @@ pub(crate) struct Files {
     pub(crate) plan: Plan,
     /// The checkpoint to resume from.
     last: Option<Checkpoint>,
+}
+
+/// The measures of a search whose limits end it within a round.
+#[derive(Default)]
+struct Size {
+    states: u64,
+    table_bytes: u64,
 }
 
 /// The lock on the file of states. Closing the file would not release it while a child that another thread has just forked has a copy.
@@ -117,6 +127,9 @@ impl Files {
         if disk.resume && !checkpoint.exists() {
             return Err(DiskError::Missing(folder));
         }
+        if !disk.resume {
+            refuse_foreign(&states, &checkpoint)?;
+        }
         fs::create_dir_all(&folder).map_err(io(&folder))?;
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&states);
         let file = file.map_err(io(&states))?;
@@ -126,7 +139,7 @@ impl Files {
             Err(TryLockError::Error(error)) => return Err(DiskError::io(&states, error)),
         }
         let lock = Lock(file.try_clone().map_err(io(&states))?);
-        if !disk.resume && (checkpoint.exists() || file.metadata().map_err(io(&states))?.len() > 0) {
+        if !disk.resume && disk.has_progress() {
             return Err(DiskError::Occupied(folder));
         }
         let identity = Identity::of(starts, settings, plan.mode != Mode::Plain);
@@ -147,6 +160,7 @@ impl Files {
             identity,
             interval: disk.interval,
             saved: Instant::now(),
+            saved_size: Size::default(),
             learned: Vec::new(),
             shown: 0,
             plan,
@@ -181,13 +195,20 @@ impl Files {
     /// Empties the files, so that the search can begin again with another plan.
     pub(crate) fn begin_again(&mut self, plan: Plan) -> Result<(), DiskError> {
         (self.plan, self.learned, self.shown) = (plan, Vec::new(), 0);
+        self.saved_size = Size::default();
         // In this order: a process that ends in between leaves a checkpoint that needs nothing of the other file.
         self.write(None, 0, &())?;
         self.store.clear()
     }
 
-    /// Writes a checkpoint: the engine's tables, and the progress of the search.
-    pub(crate) fn save(&mut self, engine: &mut Engine<'_>, search: &impl Serialize) -> Result<(), DiskError> {
+    /// Writes a checkpoint: the engine's tables, and the progress of a search with so many states.
+    pub(crate) fn save(
+        &mut self,
+        engine: &mut Engine<'_>,
+        states: u64,
+        search: &impl Serialize,
+    ) -> Result<(), DiskError> {
+        self.saved_size = Size { states, table_bytes: engine.space.bytes() };
         let learned = engine.learned.replace(Vec::new()).unwrap_or_default();
         learned.iter().for_each(|learned| self.note(&engine.space, learned));
         let learned = postcard::to_stdvec(&learned).expect("numbers can be serialized");
@@ -274,9 +295,21 @@ impl Files {
         DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
     }
 
-    /// Returns whether it is time for a checkpoint.
-    pub(crate) fn is_due(&self) -> bool {
-        self.saved.elapsed() >= self.interval
+    /// Returns whether a search with so many states should be saved, now that it is between two rounds. `stops` says whether it ends here.
+    pub(crate) fn is_due(&self, engine: &Engine<'_>, states: u64, stops: bool) -> bool {
+        !engine.begins_again()
+            && (stops || self.saved.elapsed() >= self.interval || self.nears_limit(engine, states))
+    }
+
+    /// Returns whether a checkpoint is due before the limit on states or on the tables. These end a search within a round, where it cannot
+    /// be saved. So from a sixteenth of a limit on, it is saved whenever its size has doubled or the rest has halved.
+    pub(crate) fn nears_limit(&self, engine: &Engine<'_>, states: u64) -> bool {
+        let nears = |saved: u64, now: u64, limit: u64| {
+            let rest = limit.saturating_sub(now);
+            now >= limit / 16 && now > saved && now - saved >= saved.min(rest)
+        };
+        engine.settings.max_states.is_some_and(|max| nears(self.saved_size.states, states, max))
+            || nears(self.saved_size.table_bytes, engine.space.bytes(), engine.max_tables())
     }
 
     /// Replaces the last checkpoint.
@@ -288,7 +321,7 @@ impl Files {
     ) -> Result<(), DiskError> {
         let checkpoint =
             (&self.identity, (&self.plan.mode, Some(steps)), (&self.plan.difference, tables), search);
-        let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join("checkpoint.new"));
+        let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join(UNFINISHED));
         // Streamed, because that of a reduced search has all states.
         let written = File::create(&new).and_then(|file| {
             let mut out = BufWriter::new(Hashing { file, hash: Xxh3::new(), error: None });
@@ -305,14 +338,30 @@ impl Files {
     }
 }
 
+/// Refuses files that have the names of ours, and that no search has written.
+fn refuse_foreign(states: &Path, checkpoint: &Path) -> Result<(), DiskError> {
+    let foreign = match fs::read(checkpoint) {
+        Ok(bytes) => without_checksum(&bytes).is_none().then_some(checkpoint),
+        // A search writes its first checkpoint before any state.
+        Err(_) if !checkpoint.exists() => {
+            fs::metadata(states).is_ok_and(|file| file.len() > 0).then_some(states)
+        }
+        Err(_) => Some(checkpoint),
+    };
+    foreign.map_or(Ok(()), |path| Err(DiskError::Foreign(path.to_owned())))
+}
+
+/// Returns the content of a checkpoint, if its checksum is right.
+fn without_checksum(bytes: &[u8]) -> Option<&[u8]> {
+    let (content, checksum) = bytes.split_last_chunk()?;
+    (u64::from_le_bytes(*checksum) == xxh3_64(content)).then_some(content)
+}
+
 /// Reads a checkpoint of a search with this identity, and the plan of that search.
 fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option<Checkpoint>), DiskError> {
     let bytes = fs::read(path).map_err(|error| DiskError::io(path, error))?;
     let damaged = || DiskError::Damaged(path.to_owned());
-    let (bytes, checksum) = bytes.split_last_chunk().ok_or_else(damaged)?;
-    if u64::from_le_bytes(*checksum) != xxh3_64(bytes) {
-        return Err(damaged());
-    }
+    let bytes = without_checksum(&bytes).ok_or_else(damaged)?;
     // Other versions may have other fields, but all begin with their identity.
     let (found, rest): (Identity, &[u8]) = postcard::take_from_bytes(bytes).map_err(|_| damaged())?;
     if let Some(difference) = found.difference(identity) {

@@ -10,7 +10,9 @@ use std::time::Duration;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
 use models::{paxos, raft};
-use search::{BreadthFirst, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict};
+use search::{
+    BreadthFirst, Budget, CancelToken, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict,
+};
 use search_tests::dice::Dice;
 use search_tests::disk::{folder, with_interruptions};
 use serde::{Deserialize, Serialize};
@@ -153,6 +155,125 @@ fn begin(folder: &Path, rounds: u64) {
     assert_eq!(results.verdict, Verdict::Canceled);
 }
 
+/// Returns the settings of the kinds of searches on disk, with their names and whether they are reduced.
+fn kinds() -> [(&'static str, Settings, bool); 5] {
+    let unlimited = Settings::default().invariant(paxos::agreement());
+    let plain = unlimited.clone().max_depth(10);
+    [
+        ("plain", plain.clone(), false),
+        ("symmetric", Settings { symmetry: true, ..plain.clone() }, false),
+        ("spilled", Settings { max_memory: Some(1), ..plain.clone() }, false),
+        ("collecting", Settings { max_memory: Some(3 << 20), ..plain }, false),
+        ("reduced", unlimited.prune(paxos::second_try()), true),
+    ]
+}
+
+/// Starts or continues a search that never has the time for a regular checkpoint.
+fn run_in(folder: &Path, settings: &Settings, reduce: bool) -> Results {
+    let disk = Disk { interval: Duration::MAX, ..Disk::new(folder).or_resume() };
+    BreadthFirst::new(settings).reduce(reduce).run_on_disk(&[paxos().0], &disk).unwrap().results
+}
+
+#[test]
+fn each_run_that_is_canceled_or_out_of_time_gets_further() {
+    let cancel = CancelToken::default();
+    cancel.cancel();
+
+    for (kind, settings, reduce) in kinds() {
+        let expected = run_in(folder().path(), &settings, reduce);
+        let stops = [
+            (
+                Settings { max_time: Some(Duration::ZERO), ..settings.clone() },
+                Verdict::BudgetSpent(Budget::Time),
+            ),
+            (Settings { cancel: cancel.clone(), ..settings.clone() }, Verdict::Canceled),
+        ];
+
+        let folder = folder();
+        let mut steps = Vec::new();
+        for (stopped, verdict) in stops.iter().cycle().take(10) {
+            let results = run_in(folder.path(), stopped, reduce);
+            assert_eq!(results.verdict, *verdict, "{kind}");
+            steps.push(results.stats.generated);
+        }
+
+        // A reduced search starts over after three plain rounds, and some of its rounds only refine classes.
+        let (steps, runs) = if reduce { (&steps[3..], 3) } else { (&steps[..], 1) };
+        assert!(steps.iter().zip(&steps[runs..]).all(|(before, after)| before < after), "{kind}: {steps:?}");
+        assert_eq!(text(&run_in(folder.path(), &settings, reduce)), text(&expected), "{kind}");
+    }
+}
+
+#[test]
+fn a_search_continues_near_its_limit_on_states_or_depth() {
+    for (kind, settings, reduce) in kinds() {
+        let expected = run_in(folder().path(), &settings, reduce);
+        let by_states = settings.clone().max_states(expected.stats.states * 3 / 4);
+        let by_depth = (!reduce).then(|| settings.clone().max_depth(9));
+
+        for limited in [by_states].into_iter().chain(by_depth) {
+            let folder = folder();
+            let stopped = run_in(folder.path(), &limited, reduce);
+            assert!(matches!(stopped.verdict, Verdict::BudgetSpent(_)), "{kind}");
+
+            // A search that may add no state shows those of its checkpoint.
+            let saved = run_in(folder.path(), &settings.clone().max_states(1), reduce).stats.states;
+            let least = limited.max_states.map_or(stopped.stats.states, |max| max / 3);
+            assert!(saved >= least, "{kind}: {saved} of {}", stopped.stats.states);
+            assert_eq!(text(&run_in(folder.path(), &settings, reduce)), text(&expected), "{kind}");
+        }
+    }
+}
+
+/// A node that has infinitely many large states.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Large(u32, String);
+
+impl Node for Large {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        ctx.send(ctx.address(), ());
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+        self.0 += 1;
+    }
+}
+
+#[test]
+fn a_search_continues_near_its_limit_on_memory() {
+    let mut system = System::new();
+    system.add(Address::server(1), Large(0, "x".repeat(1 << 18))).unwrap();
+    let starts = [State::initial(&system).unwrap()];
+    let folder = folder();
+    let disk = Disk { interval: Duration::MAX, ..Disk::new(folder.path()) };
+
+    let small = Settings { max_memory: Some(1), ..Settings::default() };
+    let stopped = search::bfs_on_disk(&starts, &small, &disk).unwrap();
+    assert_eq!(stopped.verdict, Verdict::BudgetSpent(Budget::Memory));
+
+    let saved = search::bfs_on_disk(&starts, &Settings::default().max_states(1), &disk.or_resume()).unwrap();
+    assert!(saved.stats.states + 2 >= stopped.stats.states, "{:?} of {:?}", saved.stats, stopped.stats);
+}
+
+#[test]
+fn foreign_files_are_kept() {
+    let (start, settings) = paxos();
+    let settings = settings.max_depth(3);
+    for (name, is_refused) in [("states", true), ("checkpoint", true), ("checkpoint.new", false)] {
+        let folder = folder();
+        let path = folder.path().join(name);
+        fs::write(&path, "the user's own").unwrap();
+
+        let result = search::bfs_on_disk(std::slice::from_ref(&start), &settings, &Disk::new(folder.path()));
+        assert_eq!(matches!(result, Err(DiskError::Foreign(_))), is_refused, "{name}");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), if is_refused { 1 } else { 3 }, "{name}");
+        assert_eq!(fs::read_to_string(path).unwrap(), "the user's own");
+    }
+}
+
 #[test]
 fn a_changed_byte_is_noticed() {
     let folder = folder();
@@ -163,9 +284,11 @@ fn a_changed_byte_is_noticed() {
     let disk = Disk { resume: true, interval: Duration::MAX, ..Disk::new(&files) };
     let mut dice = Dice::new(4);
     let mut noticed = 0;
-    for name in ["checkpoint", "states"] {
+    let saved = ["checkpoint", "states"].map(|name| (name, fs::read(files.join(name)).unwrap()));
+    // A search that reaches its limit writes to both files.
+    let restore = || saved.iter().for_each(|(name, whole)| fs::write(files.join(name), whole).unwrap());
+    for (name, whole) in saved.clone() {
         let path = files.join(name);
-        let whole = fs::read(&path).unwrap();
         for _ in 0..8 {
             let mut bytes = whole.clone();
             let place = (0..4).fold(0, |place, _| place << 8 | usize::from(dice.below(255))) % bytes.len();
@@ -180,13 +303,13 @@ fn a_changed_byte_is_noticed() {
                 Ok(results) => assert_eq!((results.stats.digests, name), (expected.clone(), "states")),
                 Err(error) => panic!("{error}"),
             }
-            fs::write(&path, &whole).unwrap();
+            restore();
         }
         // A file that was cut off.
         fs::write(&path, &whole[..whole.len() / 2]).unwrap();
         let error = search::bfs_on_disk(std::slice::from_ref(&start), &settings, &disk).unwrap_err();
         assert!(matches!(error, DiskError::Damaged(_)), "{error}");
-        fs::write(&path, &whole).unwrap();
+        restore();
     }
     assert!(noticed > 8, "{noticed}");
     let results = search::bfs_on_disk(&[start], &settings, &disk).unwrap();

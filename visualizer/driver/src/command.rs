@@ -714,8 +714,12 @@ mod tests {
     fn a_search_in_a_folder_continues_only_if_asked() {
         let here = folder();
         let (_, expected, _) = run_in(here.path(), "search --clients 2");
-        let (code, out, err) = run_in(here.path(), "search --clients 2 --checkpoint files");
-        assert_eq!((code, err.as_str(), counterexample(&out)), (10, "", counterexample(&expected)));
+        // The first search saves nothing, so the second needs no `--resume`.
+        for (depth, is_saved) in [(0, false), (2, true)] {
+            let (code, out, _) =
+                run_in(here.path(), &format!("search --clients 2 --max-depth {depth} --checkpoint files"));
+            assert_eq!((code, out.contains("--resume")), (20, is_saved), "{out}");
+        }
         let (code, out, err) = run_in(here.path(), "search --clients 2 --checkpoint files");
         assert_eq!((code, out.as_str()), (64, ""));
         assert!(

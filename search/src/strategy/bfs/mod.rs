@@ -317,17 +317,22 @@ impl<'s> Bfs<'s> {
             expanded += size;
             let ended = round.ending.is_some();
             self.rounds.push(round);
-            if ended || end == blocks.len() || !self.storage.collects(&self.engine) {
+
+            let ends_level = end == blocks.len();
+            if ended || ends_level || !self.storage.collects(&self.engine) {
                 let ending = self.settle(at)?;
                 if ending.is_some() {
                     return Ok(ending);
                 }
-                self.save(at)?;
-            } else if let Some(verdict) = self.engine.budget_spent(&self.storage.shards, true) {
-                // The states that were collected count as never reached.
-                self.storage.shards.iter_mut().for_each(Shard::end_rounds);
-                return Ok(Some(Ending::Verdict(verdict, Some(at.depth))));
+
+                let spent = self.storage.budget_spent(&self.engine)?;
+                let is_deepest = self.engine.settings.max_depth.is_some_and(|max| at.depth + 1 >= max);
+                self.save(at, spent.is_some() || (ends_level && is_deepest))?;
+                if let Some(verdict) = spent {
+                    return Ok(Some(Ending::Verdict(verdict, Some(at.depth))));
+                }
             }
+
             self.engine.report(
                 |bytes| Progress {
                     states: self.states,
@@ -427,8 +432,7 @@ impl<'s> Bfs<'s> {
             return Ok(ending);
         }
         self.storage.spill(&self.engine, &at.frontier)?;
-        let spent = self.storage.budget_spent(&self.engine)?;
-        Ok(spent.map(|verdict| Ending::Verdict(verdict, Some(at.depth))))
+        Ok(None)
     }
 
     fn settle_round(

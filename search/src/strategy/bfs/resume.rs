@@ -31,10 +31,14 @@ struct Saved {
 }
 
 impl Bfs<'_> {
-    /// Writes a checkpoint if it is time for one.
-    pub(super) fn save(&mut self, position: &Position) -> Fallible<()> {
+    /// Writes a checkpoint if one [is due](crate::strategy::checkpoint::Files::is_due).
+    pub(super) fn save(&mut self, position: &Position, stops: bool) -> Fallible<()> {
         let Self { engine, storage, .. } = self;
-        let Some(files) = storage.files.as_mut().filter(|files| files.is_due()) else { return Ok(()) };
+        let Some(files) = storage.files.as_mut().filter(|files| files.is_due(engine, self.states, stops))
+        else {
+            return Ok(());
+        };
+
         let file = |(shard, part): (&mut Shard, &LevelPart)| {
             engine.settings.supervision.still_works();
             shard.file(&files.store, part)
@@ -54,7 +58,7 @@ impl Bfs<'_> {
             reads: engine.properties.reads.clone(),
             elapsed: engine.elapsed(),
         };
-        Ok(files.save(engine, &(saved, self.pruned))?)
+        Ok(files.save(engine, self.states, &(saved, self.pruned))?)
     }
 
     /// Returns the position of the last checkpoint; without one, the beginning.

@@ -78,6 +78,11 @@ impl<'s> Storage<'s> {
         Ok(self.peers.first_spent(engine.budget_spent(&self.shards, self.files.is_some()))?)
     }
 
+    /// Returns the same [within a round](Engine::budget_spent_in_round).
+    pub(super) fn budget_spent_in_round(&self, engine: &Engine<'_>) -> Fallible<Option<Verdict>> {
+        Ok(self.peers.first_spent(engine.budget_spent_in_round(&self.shards, self.files.is_some()))?)
+    }
+
     /// Adds a start. Returns it unless it was visited before.
     pub(super) fn add_start(
         &mut self,
@@ -142,11 +147,13 @@ impl<'s> Storage<'s> {
         Ok(())
     }
 
-    /// Returns whether there is room for the states of more rounds before it has to be known which are new.
+    /// Returns whether there is room for the states of more rounds before it has to be known which are new. A
+    /// checkpoint at a limit has to know.
     pub(super) fn collects(&self, engine: &Engine<'_>) -> bool {
         self.spilled
             && !engine.memory.is_full(engine.bytes(&self.shards), true)
-            && !self.shards.iter().any(Shard::is_full)
+            && engine.budget_spent(&self.shards, true).is_none()
+            && !self.files.as_ref().is_some_and(|files| files.nears_limit(engine, self.owned()))
     }
 
     /// Adds the states that each block has reached, in the processes that own them.

@@ -131,7 +131,7 @@ impl Bfs<'_> {
                 break;
             }
             // One round can meet more steps than the memory allows.
-            let spent = self.storage.budget_spent(&self.engine)?;
+            let spent = self.storage.budget_spent_in_round(&self.engine)?;
             if spent.is_some() {
                 return Ok(spent);
             }

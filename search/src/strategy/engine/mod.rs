@@ -37,6 +37,9 @@ const COVERAGE: &str = "the coverage report";
 /// The memory that the tables of a search on disk may always use. With a lower limit it only uses its files more.
 pub(crate) const TABLES_MIN: u64 = 64 << 20;
 
+/// The time beyond its limit that a search with checkpoints may take to finish a round.
+const GRACE: Duration = Duration::from_secs(30);
+
 /// A search with fewer states than this is too small for an invariant that saw nothing change to be suspicious.
 pub(crate) const VACUITY_STATES: u64 = 10;
 
@@ -244,22 +247,45 @@ impl<'s> Engine<'s> {
         self.space.bytes() + shards.iter().map(Shard::bytes).sum::<u64>()
     }
 
+    /// Returns the bytes that the tables may use if states can rest in a file.
+    pub(crate) fn max_tables(&self) -> u64 {
+        (self.memory.limit / 4 * 3).max(TABLES_MIN)
+    }
+
+    /// Returns whether the search has to begin again with another plan.
+    pub(crate) fn begins_again(&self) -> bool {
+        self.space.difference().is_some() || (self.until_reducible && self.space.is_reducible())
+    }
+
     /// Returns the verdict if a budget other than depth and states is spent. `on_disk` says whether states can rest in a file:
     /// then the tables alone must fit into memory, and leave room for states.
     pub(crate) fn budget_spent(&self, shards: &[Shard], on_disk: bool) -> Option<Verdict> {
-        let begins_again =
-            self.space.difference().is_some() || (self.until_reducible && self.space.is_reducible());
-        if self.settings.cancel.is_canceled() || begins_again {
+        self.spent(shards, on_disk, false)
+    }
+
+    /// Returns the same within a round. A checkpoint can only be written between two rounds, so a search that writes any finishes its
+    /// round if it is only canceled or out of time.
+    pub(crate) fn budget_spent_in_round(&self, shards: &[Shard], on_disk: bool) -> Option<Verdict> {
+        self.spent(shards, on_disk, self.learned.is_some())
+    }
+
+    fn spent(&self, shards: &[Shard], on_disk: bool, finishes_round: bool) -> Option<Verdict> {
+        if (self.settings.cancel.is_canceled() && !finishes_round) || self.begins_again() {
             return Some(Verdict::Canceled);
         }
         if self.space.handler_calls > self.max_handler_calls {
             return Some(Verdict::BudgetSpent(Budget::States));
         }
-        if self.settings.max_time.is_some_and(|max| overtime::charged(self.begun) >= max) {
+        let grace = if finishes_round { GRACE } else { Duration::ZERO };
+        if self
+            .settings
+            .max_time
+            .is_some_and(|max| overtime::charged(self.begun) >= max.saturating_add(grace))
+        {
             return Some(Verdict::BudgetSpent(Budget::Time));
         }
         let memory_is_spent = if on_disk {
-            self.space.bytes() >= (self.memory.limit / 4 * 3).max(TABLES_MIN) || self.memory.is_exceeded()
+            self.space.bytes() >= self.max_tables() || self.memory.is_exceeded()
         } else {
             self.memory.is_full(self.bytes(shards), false)
         };

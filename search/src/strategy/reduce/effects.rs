@@ -386,7 +386,7 @@ impl Effects {
                 }
                 self.faults.insert(fault.miss, fault);
             }
-            if let Some(verdict) = peers.first_spent(engine.budget_spent(&[], false))? {
+            if let Some(verdict) = peers.first_spent(engine.budget_spent_in_round(&[], false))? {
                 return Err(verdict.into());
             }
         }

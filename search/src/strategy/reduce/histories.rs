@@ -95,7 +95,7 @@ impl Histories {
                 if folds >= FOLDS_MAX {
                     folds = 0;
                     engine.settings.supervision.still_works();
-                    peers.first_spent(engine.budget_spent(&[], false))?.map_or(Ok(()), Err)?;
+                    peers.first_spent(engine.budget_spent_in_round(&[], false))?.map_or(Ok(()), Err)?;
                 }
             }
             all.insert(place, class_of);

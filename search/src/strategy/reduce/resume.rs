@@ -14,11 +14,16 @@ use crate::strategy::checkpoint::is_crash_point;
 use crate::strategy::properties::{Changed, Finding, Role};
 
 impl Reduced<'_> {
-    /// Writes a checkpoint if it is time for one, or if the search is about to stop.
+    /// Writes a checkpoint if one [is due](crate::strategy::checkpoint::Files::is_due).
     pub(super) fn save(&mut self, stops: bool) -> Result<(), Stop> {
-        let Some(files) = self.files.as_mut().filter(|files| stops || files.is_due()) else { return Ok(()) };
+        let states = self.visited.states;
+        let Some(files) = self.files.as_mut().filter(|files| files.is_due(&self.engine, states, stops))
+        else {
+            return Ok(());
+        };
+
         let saved = (&self.visited, self.engine.elapsed());
-        Ok(files.save(&mut self.engine, &saved)?)
+        Ok(files.save(&mut self.engine, states, &saved)?)
     }
 
     /// Resumes from the last checkpoint. Returns whether there was one.

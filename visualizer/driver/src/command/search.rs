@@ -53,7 +53,7 @@ pub(super) fn run(
     job.query.tracker = lab.tracker(&request.lab);
     let mut answer = match search(lab, request, &job, together) {
         Ok(answer) => answer,
-        Err(JobError::Query(error)) => return failed(&error, console),
+        Err(JobError::Query(error)) => return failed(&error, job.query.disk.as_ref(), console),
         Err(JobError::System(problem)) => return without_system(&problem, lab, Verb::Search, console),
     };
 
@@ -132,7 +132,7 @@ fn search(
 }
 
 /// Reports that a search has no results.
-fn failed(error: &QueryError, console: &mut Console<'_>) -> ExitCode {
+fn failed(error: &QueryError, disk: Option<&Disk>, console: &mut Console<'_>) -> ExitCode {
     let here = format!("{}/", console.here.display());
     let (advice, code) = match error {
         QueryError::Lost(_) => (
@@ -143,7 +143,7 @@ fn failed(error: &QueryError, console: &mut Console<'_>) -> ExitCode {
         _ => ("", ExitCode::Usage),
     };
     console.error(format_args!("{}{advice}", error.to_string().replace(&here, "")));
-    if let QueryError::Disk(DiskError::Io { .. }) = error {
+    if matches!(error, QueryError::Disk(DiskError::Io { .. })) && disk.is_some_and(Disk::has_progress) {
         let help = "the search continues from its last checkpoint if you repeat the command with `--resume`";
         let _reader_is_gone = writeln!(console.err, "\n{help}");
     }
