@@ -15,7 +15,7 @@ use tonic::Status;
 use super::admission::Call;
 use super::promotions;
 use super::server::{Server, member};
-use super::settings::host;
+use super::settings::advertised;
 use crate::tls;
 
 /// The time that a request waits for a new member to catch up. It goes on without the request.
@@ -45,7 +45,10 @@ impl Server {
             id: member(server),
             name: server.to_string(),
             peer_urls: self.plan.nodes.get(&server).map(|host| url(host)).into_iter().collect(),
-            client_urls: host(&self.plan, server).map(|host| self.client_url(&host)).into_iter().collect(),
+            client_urls: advertised(&self.plan, self.own, server)
+                .map(|host| self.client_url(&host))
+                .into_iter()
+                .collect(),
             is_learner: !configuration.voters.contains(&server) && !configuration.outgoing.contains(&server),
         }
     }

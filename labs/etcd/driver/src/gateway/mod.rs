@@ -52,7 +52,7 @@ use tokio::runtime::Builder;
 use crate::tls;
 use routes::Routes;
 use server::Server;
-use settings::{Settings, host};
+use settings::{Settings, advertised, host};
 
 /// The gateway of etcd's API.
 pub(crate) struct EtcdGateway;
@@ -63,7 +63,7 @@ impl Gateway for EtcdGateway {
         let host = host(&entrance.plan, own)?;
         let listener = listen(&host).map_err(|error| {
             format!(
-                "{own} cannot listen for clients on {host}: {error}; give another port with `--client-port`"
+                "{own} cannot listen for clients on {host}: {error}; give another port with `--client-port`, or another `--listen-client-urls`"
             )
         })?;
         let tls = tls::Clients::new(&entrance.plan.options).map_err(|error| error.to_string())?;
@@ -115,7 +115,8 @@ impl Gateway for EtcdGateway {
     }
 
     fn usage(&self, plan: &Plan) -> (&'static str, String) {
-        let hosts: Vec<String> = plan.active().iter().filter_map(|node| host(plan, *node).ok()).collect();
+        let hosts: Vec<String> =
+            plan.active().iter().filter_map(|node| advertised(plan, *node, *node).ok()).collect();
         let endpoints = hosts.join(",");
         let how = if tls::is_on(&plan.options) { " --cacert=FILE" } else { "" };
         ("etcd", format!("etcdctl --endpoints={endpoints}{how} put a b"))
