@@ -3,24 +3,35 @@
 use std::fmt;
 use std::hash::Hasher;
 use std::io;
-use std::net::TcpStream;
+use std::net::{TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use portable::os::sockets::{self, LocalStream};
 use serde::{Deserialize, Serialize};
 
+use crate::plan::PlanError;
 use crate::private;
 
 /// The secret of a cluster. The default is public, and stands for a cluster without one.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Secret([u64; 2]);
+pub struct Secret([u64; 2]);
 
 impl Secret {
     /// The name of its file in the folder of a run.
     pub(crate) const FILE: &str = "secret";
 
-    pub(crate) fn load(path: &Path) -> io::Result<Self> {
+    /// Reads the secret in a folder.
+    ///
+    /// # Errors
+    ///
+    /// When its file exists, and is unreadable or malformed.
+    pub fn of_run(folder: &Path) -> Result<Self, PlanError> {
+        let path = folder.join(Self::FILE);
+        Self::load(&path).map_err(|source| PlanError::Io { action: "read", path, source })
+    }
+
+    fn load(path: &Path) -> io::Result<Self> {
         let text = match portable::read_text(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
             text => text?,
@@ -39,7 +50,7 @@ impl Secret {
     }
 
     /// Returns a MAC of a text: SipHash-2-4 with the secret as its key.
-    pub(crate) fn sign(self, text: &str) -> u64 {
+    pub fn sign(self, text: &str) -> u64 {
         #[expect(
             deprecated,
             reason = "the only keyed hash of `std`; a crate would add to every student's build"
@@ -56,8 +67,17 @@ impl fmt::Debug for Secret {
     }
 }
 
+/// Returns whether only this machine can reach a host and port. A name that does not resolve may later resolve to anything.
+pub(crate) fn is_loopback(host: &str) -> bool {
+    host.to_socket_addrs().is_ok_and(|mut all| all.all(|address| address.ip().to_canonical().is_loopback()))
+}
+
 /// Returns an unpredictable number.
-pub(crate) fn nonce() -> io::Result<u128> {
+///
+/// # Errors
+///
+/// When the system has no source of randomness.
+pub fn nonce() -> io::Result<u128> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes)?;
     Ok(u128::from_le_bytes(bytes))
@@ -135,6 +155,17 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn only_loopback_counts_as_loopback() {
+        for host in ["127.0.0.1:1", "127.8.0.2:1", "[::1]:1", "[::ffff:127.0.0.1]:1", "localhost:1"] {
+            assert!(is_loopback(host), "{host}");
+        }
+        // The resolver reads the name `0` as 0.0.0.0, without asking a server.
+        for host in ["0.0.0.0:1", "[::]:1", ":::1", "192.0.2.1:1", "0:1", "127.0.0.1"] {
+            assert!(!is_loopback(host), "{host}");
+        }
+    }
 
     #[test]
     fn a_secret_survives_an_editor_and_a_short_one_is_refused() {

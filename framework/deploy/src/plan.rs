@@ -10,7 +10,7 @@ use framework::testing::{AnyNode, Lab, LabOptions, Links, encode, guard};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::credentials::{PeerCertificates, Secret};
+use crate::credentials::{PeerCertificates, Secret, is_loopback};
 use crate::log::logs;
 use crate::private;
 
@@ -102,6 +102,19 @@ pub enum PlanError {
     /// The lab cannot build its nodes.
     #[error("{0}")]
     NoNodes(String),
+    /// Other machines could reach a port that asks for no credentials.
+    #[error(
+        "`{host}` is not a loopback address, so a secret is needed. Run `(umask 077; mkdir -p '{folder}'; openssl rand -hex 16 > '{folder}/{file}')` \
+         on one machine, and copy that file to the same place on the others",
+        folder = folder.display(),
+        file = Secret::FILE
+    )]
+    Unprotected {
+        /// The host and port.
+        host: String,
+        /// The folder that lacks the secret.
+        folder: PathBuf,
+    },
     /// The system needs links that lose nothing.
     #[error(
         "a cluster cannot provide reliable-fifo links: a broken connection or a crash loses messages; use fifo links"
@@ -230,6 +243,26 @@ impl Plan {
         self.secret != Secret::default() || self.peer_certificates.is_some()
     }
 
+    /// Refuses hosts beyond loopback, unless there are certificates or the folder has a secret.
+    ///
+    /// # Errors
+    ///
+    /// Also when the secret cannot be read.
+    #[doc(hidden)]
+    pub fn require_credentials(
+        folder: &Path,
+        hosts: &[&str],
+        certificates: Option<&PeerCertificates>,
+    ) -> Result<(), PlanError> {
+        if Secret::of_run(folder)? != Secret::default() || certificates.is_some() {
+            return Ok(());
+        }
+        match hosts.iter().find(|host| !is_loopback(host)) {
+            Some(host) => Err(PlanError::Unprotected { host: (*host).to_owned(), folder: folder.to_owned() }),
+            None => Ok(()),
+        }
+    }
+
     /// Derives a key for one purpose from the cluster's secret. It is the same on all nodes, and public if there is no secret.
     pub fn key(&self, purpose: &str) -> Vec<u8> {
         [0, 1]
@@ -275,9 +308,7 @@ impl Plan {
             )));
         }
         let plan: Self = serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))?;
-        let path = run.join(Secret::FILE);
-        let secret = Secret::load(&path).map_err(|source| PlanError::Io { action: "read", path, source })?;
-        Ok(Self { secret, ..plan })
+        Ok(Self { secret: Secret::of_run(run)?, ..plan })
     }
 
     /// Writes the plan into the folder of its run.

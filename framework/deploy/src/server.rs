@@ -124,6 +124,7 @@ fn run_node(
         let nodes = plan.nodes.keys().map(Address::to_string).collect::<Vec<_>>().join(", ");
         return Err(ServerError::NoSuchNode { node, nodes });
     };
+    Plan::require_credentials(run, &[host], plan.peer_certificates.as_ref())?;
     let listener = TcpListener::bind(host.as_str()).map_err(|source| ServerError::Listen {
         node,
         host: host.clone(),

@@ -92,7 +92,12 @@ impl Operation {
 
     pub(super) fn apply(&self, plan: &mut Plan) {
         plan.record_limit = self.record_limit.unwrap_or(plan.record_limit);
-        plan.peer_certificates = self.certificates.clone().unwrap_or(plan.peer_certificates.take());
+        plan.peer_certificates = self.certificates(plan.peer_certificates.take());
         plan.settings.extend(self.settings.clone());
+    }
+
+    /// Returns the certificates of a cluster that had these at its last start.
+    pub(super) fn certificates(&self, stored: Option<PeerCertificates>) -> Option<PeerCertificates> {
+        self.certificates.clone().unwrap_or(stored)
     }
 }

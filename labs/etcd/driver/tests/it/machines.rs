@@ -1,6 +1,7 @@
 //! Servers that `serve` runs, each in a folder of its own.
 
-use std::net::TcpStream;
+use std::fs;
+use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 
 use crate::{Group, PROGRAM, get, put, until};
@@ -40,7 +41,7 @@ async fn the_id_survives_an_upgrade_and_another_client_port_and_reaches_a_new_sp
     plan["cluster"] = 7.into();
     plan.as_object_mut().unwrap().remove("group").unwrap();
     plan["options"]["own"].as_object_mut().unwrap().remove("pre-vote").unwrap();
-    std::fs::write(first.path("cluster.json"), plan.to_string()).unwrap();
+    fs::write(first.path("cluster.json"), plan.to_string()).unwrap();
 
     first.port += 2;
     let (second, moved) = (Group::empty(first.port), format!("{hosts} --client-port {}", first.port));
@@ -54,4 +55,37 @@ async fn the_id_survives_an_upgrade_and_another_client_port_and_reaches_a_new_sp
     for status in [first.status(1).await, second.status(2).await] {
         assert_eq!(status.header.unwrap().cluster_id, 7);
     }
+}
+
+#[test]
+fn beyond_loopback_a_node_needs_credentials() {
+    // The port is taken, so no node listens on it, whether or not it is refused.
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let hosts = format!("server1=0.0.0.0:{}", taken.local_addr().unwrap().port());
+    let serve = ["serve", "--servers", "1", "--node", "server1", "--hosts", &hosts];
+    let machine = Group::empty(0);
+    machine.fails(&serve, "openssl rand -hex 16");
+    assert_eq!(fs::read_dir(&machine.folder).unwrap().count(), 0);
+
+    fs::write(machine.path("secret"), "1".repeat(32)).unwrap();
+    machine.fails(&serve, "cannot listen");
+
+    // Now it is a stored cluster without credentials, as earlier releases made them.
+    fs::remove_file(machine.path("secret")).unwrap();
+    machine.fails(&serve, "openssl rand -hex 16");
+    let role = serde_json::json!({"run": machine.folder.path(), "node": framework::Address::server(1), "tied": false, "faults": []});
+    let node = Command::new(PROGRAM).args(["run-node", &role.to_string()]).output().unwrap();
+    assert!(String::from_utf8_lossy(&node.stderr).contains("openssl rand -hex 16"), "{node:?}");
+
+    // The `down` at the end of a group would call the port.
+    fs::remove_file(machine.path("cluster.json")).unwrap();
+}
+
+#[tokio::test]
+async fn clients_are_served_at_the_address_that_is_named() {
+    let mut group = Group::up("--servers 1");
+    group.run(&["down"]);
+    group.port += 1;
+    group.run(&["up", "--detach", "--listen-client-urls", &format!("http://{}", group.host(1))]);
+    put(&group.client(1), "k", "v").await.unwrap();
 }
