@@ -3,10 +3,11 @@
 use std::any::Any;
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream, ToSocketAddrs};
+use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use socket2::{SockRef, TcpKeepalive};
+use deploy::{Plan, Secret};
 use timely::communication::Hooks;
 use timely::communication::allocator::ProcessBuilder;
 use timely::communication::allocator::zero_copy::allocator::TcpBuilder;
@@ -14,6 +15,7 @@ use timely::communication::allocator::zero_copy::initialize::initialize_networki
 use timely::communication::allocator::zero_copy::stream::Stream;
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::handshake::{Greeting, Machine, Reply};
 use crate::link::Links;
 
 /// The time that machines wait for each other at the start.
@@ -25,9 +27,6 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// The time in which a machine that has connected greets.
 const SOON: Duration = Duration::from_secs(3);
 
-/// The first word on every connection: something else may use the same port.
-const GREETING: u64 = u64::from_be_bytes(*b"dataflow");
-
 /// The machines that share a search, connected.
 pub struct Hosts {
     /// The number of this machine.
@@ -37,21 +36,28 @@ pub struct Hosts {
 
 impl Hosts {
     /// Meets the other machines in a list of addresses, one a line (`10.0.0.1:7000`). This machine has the first of them at which it
-    /// can listen. `search` is the same text on all machines that run the same search.
+    /// can listen. `search` is the same text on all machines that run the same search. `folder` has their secret, as that of a cluster does.
     ///
     /// # Errors
     ///
-    /// When no address belongs to this machine, or another machine does not answer in time or runs another search.
-    pub fn meet(list: &str, search: &str, patience: Duration) -> Result<Self, String> {
+    /// When an address is beyond loopback and there is no secret, no address belongs to this machine, or another machine does not answer in
+    /// time or runs another search.
+    pub fn meet(list: &str, folder: &Path, search: &str, patience: Duration) -> Result<Self, String> {
         let lines = list.lines().map(|line| line.split('#').next().unwrap_or_default().trim());
         let hosts: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+        Plan::require_credentials(folder, &hosts, None).map_err(|error| error.to_string())?;
+        let secret = Secret::of_run(folder).map_err(|error| error.to_string())?;
+
         let (me, listener) = own(&hosts)?;
         let until = Instant::now() + patience;
         let word = xxh3_64(format!("{search}\n{}", hosts.join("\n")).as_bytes());
+        let machine = Machine { secret, search: word, number: me };
+
         let mut streams: Vec<Option<(String, TcpStream)>> = hosts.iter().map(|_| None).collect();
         for (number, host) in hosts.iter().enumerate().take(me) {
-            streams[number] = Some(((*host).to_owned(), call(host, (word, me), until)?));
+            streams[number] = Some(((*host).to_owned(), call(host, number, &machine, until)?));
         }
+
         listener.set_nonblocking(true).map_err(|error| error.to_string())?;
         while let Some(missing) = (me + 1..hosts.len()).find(|number| streams[*number].is_none()) {
             if Instant::now() >= until {
@@ -61,9 +67,9 @@ impl Hosts {
                 sleep(PAUSE);
                 continue;
             };
-            // Something else may have found this port.
+            // Something else may have found this port. Without the secret, it cannot even end the meeting.
             let soon = until.min(Instant::now() + SOON);
-            let Ok((theirs, number)) = greet(&stream, (word, me), soon) else { continue };
+            let Ok(Greeting { search: theirs, number, .. }) = machine.answer(&stream, soon) else { continue };
             if theirs != word || number <= me || number >= hosts.len() {
                 return Err(different(
                     &stream.peer_addr().map_or_else(|_| "another machine".to_owned(), |a| a.to_string()),
@@ -104,7 +110,7 @@ fn own(hosts: &[&str]) -> Result<(usize, TcpListener), String> {
 }
 
 /// Connects to a machine that listens, or soon will.
-fn call(host: &str, own: (u64, usize), until: Instant) -> Result<TcpStream, String> {
+fn call(host: &str, number: usize, own: &Machine, until: Instant) -> Result<TcpStream, String> {
     loop {
         let addresses = host.to_socket_addrs().map_err(|error| format!("`{host}`: {error}"))?;
         for address in addresses {
@@ -113,9 +119,12 @@ fn call(host: &str, own: (u64, usize), until: Instant) -> Result<TcpStream, Stri
                 return Err(silent(host));
             };
             let Ok(stream) = TcpStream::connect_timeout(&address, left) else { continue };
-            match greet(&stream, own, until) {
-                Ok((word, _)) if word == own.0 => return Ok(stream),
-                Ok(_) => return Err(different(host)),
+            match own.call(&stream, number, until) {
+                Ok(Reply::Welcome) => return Ok(stream),
+                Ok(Reply::OtherSearch) => return Err(different(host)),
+                Ok(Reply::OtherSecret) => {
+                    return Err(format!("authentication failed: `{host}` has another file `secret`"));
+                }
                 Err(_) => {}
             }
         }
@@ -123,33 +132,10 @@ fn call(host: &str, own: (u64, usize), until: Instant) -> Result<TcpStream, Stri
     }
 }
 
-/// Exchanges greetings: the hash of the search, and the number of the machine.
-fn greet(mut stream: &TcpStream, (word, me): (u64, usize), until: Instant) -> io::Result<(u64, usize)> {
-    stream.set_nonblocking(false)?;
-    stream.set_nodelay(true)?;
-    // A machine that loses its power closes no connection.
-    let alive = TcpKeepalive::new()
-        .with_time(Duration::from_secs(10))
-        .with_interval(Duration::from_secs(5))
-        .with_retries(4);
-    SockRef::from(stream).set_tcp_keepalive(&alive)?;
-    let left = until.saturating_duration_since(Instant::now());
-    stream.set_read_timeout(Some(left.max(PAUSE)))?;
-    stream.write_all(&[GREETING, word, me as u64].map(u64::to_le_bytes).concat())?;
-    let mut theirs = [[0; 8]; 3];
-    for word in &mut theirs {
-        stream.read_exact(word)?;
-    }
-    stream.set_read_timeout(None)?;
-    let [greeting, word, number] = theirs.map(u64::from_le_bytes);
-    if greeting != GREETING {
-        return Err(io::ErrorKind::InvalidData.into());
-    }
-    Ok((word, usize::try_from(number).unwrap_or(usize::MAX)))
-}
-
 fn silent(host: &str) -> String {
-    format!("no answer from `{host}`: start the same command there, with the same list of machines")
+    format!(
+        "no answer from `{host}`: start the same command there, with the same list of machines and the same secret"
+    )
 }
 
 fn different(host: &str) -> String {

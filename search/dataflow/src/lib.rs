@@ -13,8 +13,10 @@
 //! | `link.rs` | the socket to a process, and the early end of a search |
 //! | `steps.rs` | the dataflow |
 //! | `hosts.rs` | the connections between machines |
+//! | `handshake.rs` | the proof that a machine knows the secret |
 //! | `main.rs` | the program |
 
+mod handshake;
 mod hosts;
 mod link;
 mod steps;

@@ -9,11 +9,11 @@ use std::process::{Child, Command, ExitCode, Stdio};
 
 use dataflow::{Hosts, Links, PATIENCE, run};
 
-/// Arguments: the number of processes on this machine; the addresses of all machines, one a line, or nothing; then the command that
-/// starts another process like the one that started this.
+/// Arguments: the number of processes on this machine; the addresses of all machines, one a line, or nothing; the folder of their
+/// secret; then the command that starts another process like the one that started this.
 fn main() -> ExitCode {
     let args: Vec<OsString> = env::args_os().skip(1).collect();
-    let [processes, hosts, command @ ..] = &args[..] else { return ExitCode::FAILURE };
+    let [processes, hosts, folder, command @ ..] = &args[..] else { return ExitCode::FAILURE };
     let count = processes.to_str().and_then(|count| count.parse::<usize>().ok());
     let (Some(count), Some(hosts)) = (count, hosts.to_str()) else { return ExitCode::FAILURE };
     let Ok(first) = io::stdin().as_fd().try_clone_to_owned() else { return ExitCode::FAILURE };
@@ -30,7 +30,7 @@ fn main() -> ExitCode {
     let done = match problem {
         Some(problem) => Err(problem),
         None if hosts.is_empty() => run(&links, None),
-        None => Hosts::meet(hosts, &format!("{count} {search}"), PATIENCE)
+        None => Hosts::meet(hosts, folder.as_ref(), &format!("{count} {search}"), PATIENCE)
             .and_then(|hosts| run(&links, Some(hosts))),
     };
     match done {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use child::job::SearchOption;
 use child::job::options::{self, Definition, SEARCH, Trait};
@@ -59,6 +59,8 @@ pub(crate) struct Request {
     pub(crate) processes: usize,
     /// The addresses of all machines, one a line.
     pub(crate) hosts: Option<String>,
+    /// The folder of that list, which also has their secret.
+    pub(crate) secret_folder: PathBuf,
     pub(crate) json: bool,
     pub(crate) trace: Option<PathBuf>,
     /// The options that repeat the search, in the user's order and spelling.
@@ -209,6 +211,7 @@ fn request(
         bounds: Vec::new(),
         processes: 1,
         hosts: None,
+        secret_folder: PathBuf::new(),
         json: false,
         trace: None,
         command: shell::line(&shell::command(verb, lab.name()), &Argument::words(&arguments)),
@@ -225,6 +228,10 @@ fn request(
         request.bounds = lab.bounds().into_iter().filter_map(with_number).collect();
         request.processes = matches.get_one("processes").copied().unwrap_or(1);
         request.hosts = matches.get_one("hosts").map(read).transpose()?;
+        if let Some(list) = matches.get_one::<PathBuf>("hosts") {
+            request.secret_folder =
+                Path::new(".").join(list).parent().map(Path::to_owned).unwrap_or_default();
+        }
         request.json = matches.get_flag("json");
         request.trace = matches.get_one("trace").cloned();
     }

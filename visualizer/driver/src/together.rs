@@ -45,7 +45,12 @@ impl Together {
         let connector = folder.unwrap_or(&this).join(CONNECTOR);
         let (ours, theirs) = sockets::to_stdin().map_err(|error| error.to_string())?;
         let mut command = Command::new(&connector);
-        command.arg(request.processes.to_string()).arg(hosts).arg(&this).arg(JOIN);
+        command
+            .arg(request.processes.to_string())
+            .arg(hosts)
+            .arg(&request.secret_folder)
+            .arg(&this)
+            .arg(JOIN);
         command.args(Argument::words(&request.arguments));
         let started = command.stdin(theirs).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         // It has a copy of the socket.
