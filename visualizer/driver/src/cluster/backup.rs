@@ -15,6 +15,8 @@ const BACKUP_MAX: u64 = 2 << 30;
 
 const NO_BACKUPS: &str = "this lab has no backups";
 
+const OLDER_COPY: &str = "this folder is an older copy, and the server once had later writes";
+
 pub(super) fn run(
     lab: &dyn Lab,
     gateway: Option<&dyn Gateway>,
@@ -57,16 +59,22 @@ fn of_folder(
 ) -> Result<Backup, String> {
     let gateway = gateway.ok_or(NO_BACKUPS)?;
     let salvaged = deploy::salvage(lab, folder).map_err(|error| error.to_string())?;
-    if let Some(damage) = salvaged.damage.as_ref().filter(|_| !allows_damage) {
+
+    if !allows_damage {
         let backup = shell::command("backup", lab.name());
-        return Err(format!("{damage}. `{backup} --allow-damage` keeps what precedes the damage"));
+        if let Some(damage) = &salvaged.damage {
+            return Err(format!("{damage}. `{backup} --allow-damage` keeps what precedes the damage"));
+        }
+        if salvaged.is_rolled_back {
+            return Err(format!("{OLDER_COPY}. `{backup} --allow-damage` accepts their loss"));
+        }
     }
+
     let Backup { bytes, report } = gateway.back_up(salvaged.node.as_ref())?;
     let written = salvaged.written.map(|time| format!(", last written at {time}")).unwrap_or_default();
     let source = format!("source:  the disk of {}{written}", salvaged.address);
     let damage = salvaged.damage.map(|damage| format!("lost:    everything after the damage: {damage}"));
     let is_old = salvaged.is_rolled_back && damage.is_none();
-    let old =
-        is_old.then(|| "warning: this folder is an older copy; the server once had later writes".to_owned());
+    let old = is_old.then(|| format!("lost:    {OLDER_COPY}"));
     Ok(Backup { bytes, report: [source].into_iter().chain(report).chain(damage).chain(old).collect() })
 }

@@ -82,13 +82,13 @@ pub(super) struct Serve {
 /// The request of `backup`.
 #[derive(Args)]
 pub(super) struct BackUp {
-    /// The folder of the server, such as `target/etcd/server1`; it is only read
+    /// The folder of the server, such as `data/server1`; it is only read
     #[arg(long)]
     pub(super) dir: PathBuf,
     /// The backup file to create, for `up --restore`
     #[arg(long, value_name = "FILE")]
     pub(super) out: PathBuf,
-    /// Accept a damaged log, and lose the writes after the damage
+    /// Accept a damaged log or an older copy, and lose the later writes
     #[arg(long)]
     pub(super) allow_damage: bool,
 }

@@ -97,21 +97,30 @@ async fn retired_nodes_and_the_client_port_can_change_again() {
 }
 
 #[test]
-fn the_backup_of_an_older_copy_says_so() {
+fn an_older_copy_is_backed_up_only_on_request() {
     let group = Group::up("--servers 1");
     let shell = |command| {
         assert!(
             Command::new("sh").args(["-c", command]).current_dir(&group.folder).status().unwrap().success()
         )
     };
-    let warns =
-        || String::from_utf8(back_up(&group, "server1", &[]).stdout).unwrap().contains("an older copy");
     group.run(&["down"]);
     shell("cp -a server1 copy");
     group.run(&["up", "--detach"]);
     group.run(&["ask", "PUT:k:v"]);
     group.run(&["down"]);
-    assert!(!warns());
+    let made = back_up(&group, "server1", &[]);
+    assert!(made.status.success() && !String::from_utf8_lossy(&made.stdout).contains("older"), "{made:?}");
+
     shell("rm -r server1 backup.db && mv copy server1");
-    assert!(warns());
+    is_refused(&back_up(&group, "server1", &[]), "an older copy");
+    let (new, source) = (Group::empty(0), group.path("server1"));
+    is_refused(&new.output(&["up", "--detach", "--restore", source.to_str().unwrap()]), "--allow-damage");
+    assert!(!group.path("backup.db").exists() && !new.path("cluster.json").exists());
+
+    let made = back_up(&group, "server1", &["--allow-damage"]);
+    assert!(
+        made.status.success() && String::from_utf8_lossy(&made.stdout).contains("an older copy"),
+        "{made:?}"
+    );
 }
