@@ -24,7 +24,7 @@ const INBOX: usize = 10_000;
 const ROUND: Duration = Duration::from_millis(10);
 
 /// The file with the names that clients had.
-const NAMES: &str = "clients";
+pub(crate) const NAMES: &str = "clients";
 
 /// The reason why clients do not run.
 #[derive(Debug, thiserror::Error)]

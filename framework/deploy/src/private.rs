@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use portable::os::files;
 
@@ -25,9 +25,14 @@ pub(crate) fn file(path: &Path) -> io::Result<File> {
     files::private_options().write(true).create(true).truncate(true).open(path)
 }
 
+/// Returns the place of a file while it is [replaced](replace). Files of the user may be beside it, so the name is ours alone.
+pub(crate) fn temporary(path: &Path) -> PathBuf {
+    path.with_added_extension("everyorder-tmp")
+}
+
 /// Replaces a file atomically and durably by these pieces.
 pub(crate) fn replace(path: &Path, pieces: &[&[u8]]) -> io::Result<()> {
-    let temporary = path.with_added_extension("tmp");
+    let temporary = temporary(path);
     let mut file = file(&temporary)?;
     for chunk in pieces.iter().flat_map(|piece| piece.chunks(CHUNK)) {
         file.write_all(chunk)?;

@@ -30,7 +30,7 @@ impl Retention {
     pub(crate) fn open(folder: &Path, limit: Option<u64>) -> Result<Self, LogError> {
         let all = numbered(folder, checkpoint::ENDING)?;
         for path in all.values() {
-            let _was_complete = fs::remove_file(path.with_added_extension("tmp"));
+            let _was_complete = fs::remove_file(crate::private::temporary(path));
         }
         let (epoch, last) =
             all.last_key_value().map_or((0, None), |(epoch, path)| (*epoch, Position::read(path)));

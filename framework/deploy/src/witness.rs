@@ -90,11 +90,16 @@ fn store(path: &Path, value: &impl Serialize) -> Result<(), LogError> {
     private::replace(path, &[text.as_bytes()]).map_err(LogError::io("write", path))
 }
 
+/// Returns the file beside a node's folder that records its progress.
+pub(crate) fn progress_file(folder: &Path) -> PathBuf {
+    folder.with_added_extension("progress")
+}
+
 impl Witness {
     pub(crate) fn open(folder: &Path, node: Address) -> Result<Self, LogError> {
         let file = folder.join("witness.json");
         let known = Mutex::new(load(&file)?.unwrap_or_default());
-        Ok(Self { node, file, outside: folder.with_added_extension("progress"), known })
+        Ok(Self { node, file, outside: progress_file(folder), known })
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {

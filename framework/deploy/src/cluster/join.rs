@@ -6,10 +6,9 @@ use std::path::Path;
 use framework::Address;
 use framework::testing::{Lab, LabOptions};
 
-use super::{Cluster, ClusterError, failed, hash, keep_program};
+use super::{Cluster, ClusterError, claim, hash, keep_program};
 use crate::plan::{Plan, PlanError, fingerprint};
 use crate::transport::{self, Frame};
-use crate::{disk, private};
 
 impl Cluster {
     /// Makes the folder of one node of a cluster whose nodes are on several machines, or looks whether the folder has that cluster.
@@ -46,9 +45,7 @@ impl Cluster {
         let new = Plan::with_hosts(lab, options, free, hash(program)?, hosts)?;
         let plan = match Plan::load(run) {
             Err(PlanError::Missing { .. }) => {
-                private::folder(run).map_err(failed("create", run))?;
-                let folder = disk::folder(run, node);
-                private::folder(&folder).map_err(failed("create", &folder))?;
+                claim(run, &new, &[node])?;
                 new
             }
             stored => {

@@ -32,6 +32,7 @@ use crate::private;
 use crate::server::{ServerError, serve};
 use crate::status::Status;
 use crate::transport::{self, Caller, Faults, Frame, Hello};
+use crate::witness;
 
 /// The first argument of a process that runs a node.
 const ROLE: &str = "run-node";
@@ -114,6 +115,12 @@ pub enum ClusterError {
         /// The folder.
         run: PathBuf,
     },
+    /// The folder has a file that a new cluster or node would replace.
+    #[error("`{}` is not part of a cluster, and would be overwritten; move it away, or give another folder", path.display())]
+    Foreign {
+        /// The file, or the folder of a node.
+        path: PathBuf,
+    },
     /// Nodes run that were started with another program.
     #[error("{node} runs another build or port; stop the cluster with `down`, and start it again")]
     OlderCode {
@@ -157,7 +164,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// When the lab refuses the options, or the folder cannot be written.
+    /// When the lab refuses the options, or the folder cannot be written or has files that would be overwritten.
     pub fn create(
         run: &Path,
         lab: &dyn Lab,
@@ -166,16 +173,17 @@ impl Cluster {
         first_port: Option<u16>,
     ) -> Result<Self, ClusterError> {
         portable::os::require_unix("a cluster").map_err(failed("create", run))?;
-        if let Err(error @ PlanError::Orphaned { .. }) = Plan::load(run) {
-            return Err(error.into());
+        match Plan::load(run) {
+            Err(PlanError::Missing { .. }) => {}
+            Err(error) => return Err(error.into()),
+            Ok(_) => return Err(ClusterError::OtherCluster { run: run.to_owned() }),
         }
-        private::folder(run).map_err(failed("create", run))?;
+
         let mut ports = Ports::new(first_port);
-        let plan = Plan::new(lab, options, || format!("127.0.0.1:{}", ports.next()))?;
-        for node in plan.nodes.keys() {
-            let folder = disk::folder(run, *node);
-            private::folder(&folder).map_err(failed("create", &folder))?;
-        }
+        let mut plan = Plan::new(lab, options, || format!("127.0.0.1:{}", ports.next()))?;
+        plan.secret = Secret::of_run(run)?;
+        claim(run, &plan, &plan.active())?;
+
         clients::begin_names(run).map_err(failed("write", run))?;
         let mut cluster = Self::with(run, plan);
         cluster.set_program(program)?;
@@ -228,13 +236,15 @@ impl Cluster {
     ///
     /// When the lab refuses the options, or the folder cannot be written.
     pub fn grow(&mut self, lab: &dyn Lab, options: LabOptions) -> Result<(), ClusterError> {
+        let all = nodes(lab, &options)?.into_iter().map(|(node, _)| node);
+        let new = Vec::from_iter(all.filter(|node| !self.plan.nodes.contains_key(node)));
+        make_disks(&self.run, &new)?;
+
         let mut ports = Ports::new(None);
-        for (node, _) in nodes(lab, &options)? {
+        for node in new {
             while !self.plan.nodes.contains_key(&node) {
                 let host = format!("127.0.0.1:{}", ports.next());
                 if !self.plan.nodes.values().any(|taken| *taken == host) {
-                    let folder = disk::folder(&self.run, node);
-                    private::folder(&folder).map_err(failed("create", &folder))?;
                     self.plan.nodes.insert(node, host);
                 }
             }
@@ -530,6 +540,35 @@ impl Cluster {
     pub fn clients(&self, workers: Vec<Box<dyn AnyNode>>) -> Result<Clients, ClientError> {
         Clients::connect(&self.run, &self.plan, workers, Arc::clone(&self.faults))
     }
+}
+
+/// Makes a folder that of a new cluster, with disks for some nodes. If a file is in the way, nothing is changed.
+fn claim(run: &Path, plan: &Plan, nodes: &[Address]) -> Result<(), ClusterError> {
+    for path in [run.join(PROGRAM), run.join(clients::NAMES), Plan::backup(run)] {
+        refuse_existing(path)?;
+    }
+    make_disks(run, nodes)?;
+
+    // Before any other file, so that the next start after a kill knows them for ours.
+    Ok(plan.save(run)?)
+}
+
+/// Makes the folders of new nodes, or takes empty ones. If a file is in the way, nothing is changed.
+fn make_disks(run: &Path, nodes: &[Address]) -> Result<(), ClusterError> {
+    let folders = Vec::from_iter(nodes.iter().map(|node| disk::folder(run, *node)));
+    for folder in &folders {
+        refuse_existing(witness::progress_file(folder))?;
+        if !fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
+            refuse_existing(folder.clone())?;
+        }
+    }
+
+    private::folder(run).map_err(failed("create", run))?;
+    folders.iter().try_for_each(|folder| private::folder(folder).map_err(failed("create", folder)))
+}
+
+fn refuse_existing(path: PathBuf) -> Result<(), ClusterError> {
+    if path.symlink_metadata().is_ok() { Err(ClusterError::Foreign { path }) } else { Ok(()) }
 }
 
 /// Gives a run a copy of its program: builds change programs, and all nodes of a cluster need the same.

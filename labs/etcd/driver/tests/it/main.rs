@@ -11,6 +11,7 @@ mod backups;
 mod calls;
 mod connections;
 mod disks;
+mod foreign;
 mod http;
 mod machines;
 mod members;
