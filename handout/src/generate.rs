@@ -177,7 +177,12 @@ impl NewHandout {
     /// Returns everything in it that students must not get, in words. `root` is the path of its repository.
     pub(crate) fn leaks(&self, root: &Path) -> Vec<String> {
         let mut found = leaks::find(&self.tree, &self.source, &BTreeSet::new(), &root.to_string_lossy());
-        found.extend(undeclared::find(&self.tree));
+
+        let mut unselected = self.source.clone();
+        unselected
+            .0
+            .retain(|path, _| self.left_out.get(path).is_some_and(|why| why.ends_with("not selected")));
+        found.extend(undeclared::find(&self.tree, &unselected));
         found
     }
 }
@@ -403,6 +408,19 @@ mod tests {
         // The editor would otherwise read a student's Raft as part of that package.
         let etcd = manifest::parse(&handout.tree, "labs/etcd/raft/Cargo.toml").unwrap();
         assert!(etcd["dev-dependencies"].get("raft").is_some());
+    }
+
+    #[test]
+    fn no_selection_of_the_course_seems_to_leak() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let select = |lab: &str, parts: Option<&str>| Selection {
+            labs: Some([lab.to_owned()].into()),
+            parts: parts.map(|parts| parts.parse().unwrap()),
+        };
+        let labs = Labs::read(&read_source(root).unwrap()).unwrap().names();
+        for selection in labs.iter().map(|lab| select(lab, None)).chain([select("raft", Some("2"))]) {
+            assert_eq!(build(root, &selection).unwrap().leaks(root), [""; 0], "{selection:?}");
+        }
     }
 
     #[test]

@@ -8,10 +8,10 @@ use format::{declared_modules, other_layout};
 use crate::manifest::normal;
 use crate::tree::Tree;
 
-/// Returns a complaint about each such source.
-pub(crate) fn find(handout: &Tree) -> Vec<String> {
+/// Returns a complaint about each such source. The `unselected` files of other labs and parts may declare some, too.
+pub(crate) fn find(handout: &Tree, unselected: &Tree) -> Vec<String> {
     let mut declared = BTreeSet::new();
-    for (path, file) in &handout.0 {
+    for (path, file) in handout.0.iter().chain(&unselected.0) {
         if path.ends_with(".rs") {
             declared.extend(modules(path, &file.bytes));
         }
@@ -90,13 +90,13 @@ mod tests {
         {
             handout.add_text(path, "");
         }
-        assert_eq!(find(&handout), [""; 0]);
+        assert_eq!(find(&handout, &Tree::default()), [""; 0]);
 
         let leaks = ["lab/src/hint.rs", "lab/src/server/membership.rs", "lab/src/server_old.rs"];
         for path in leaks {
             handout.add_text(path, "");
         }
-        let found = find(&handout);
+        let found = find(&handout, &Tree::default());
         assert_eq!(Vec::from_iter(found.iter().filter_map(|line| line.split(':').next())), leaks);
     }
 }

@@ -147,11 +147,6 @@ fn is_added(old: &Table, at: usize, new: &Table) -> bool {
         role @ (Role::Team | Role::Group | Role::Submitted | Role::DaysLate | Role::Lateness) => {
             !new.roles.contains(&role)
         }
-        // Elsewhere the import might store an outdated grade or note.
-        Role::Other => {
-            let is_harmless = matches!(importer, Importer::Moodle | Importer::Unknown);
-            is_harmless && importer == Importer::of(new) && column::assignment(heading).is_none()
-        }
-        Role::Status | Role::Modified | Role::Grade | Role::Maximum => false,
+        Role::Status | Role::Modified | Role::Grade | Role::Maximum | Role::Other => false,
     }
 }
