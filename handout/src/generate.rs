@@ -211,7 +211,7 @@ pub(crate) struct Target {
 pub(crate) fn write(handout: &NewHandout, target: &Target) -> Result<()> {
     let Target { out, archive, .. } = target;
     let root = format!("handout-{}", handout.description.edition.version);
-    let old = older_files(out, &handout.tree)?;
+    let old = older_files(out, &handout.tree, archive.as_deref())?;
     if let Some(archive) = archive {
         let is_same = || crate::archive::tar_gz(&handout.tree, &root).ok() == fs::read(archive).ok();
         let checked = output::check(archive).or_else(|error| if is_same() { Ok(()) } else { Err(error) });
@@ -247,12 +247,16 @@ pub(crate) fn write(handout: &NewHandout, target: &Target) -> Result<()> {
 ///
 /// # Errors
 ///
-/// The folder has anything else, which would be lost or published.
-fn older_files(out: &Path, new: &Tree) -> Result<Vec<String>> {
+/// The folder has anything else but the `archive`, which would be lost or published.
+fn older_files(out: &Path, new: &Tree, archive: Option<&Path>) -> Result<Vec<String>> {
     // Until then, a path such as `missing/..` would seem to be empty.
     fs::create_dir_all(out).with_context(|| format!("cannot create `{}`", out.display()))?;
     let old = Handout::read(out).ok();
     let unreadable = || format!("cannot read `{}`", out.display());
+    let archive = archive.and_then(|archive| archive.canonicalize().ok());
+    let may_stay = |place: &Path| {
+        output::is_bookkeeping(place) || archive.is_some() && place.canonicalize().ok() == archive
+    };
 
     let mut ours = Vec::new();
     let mut others = edits_of_vendored(out).with_context(unreadable)?;
@@ -269,7 +273,7 @@ fn older_files(out: &Path, new: &Tree) -> Result<Vec<String>> {
         let is_part = new.0.contains_key(&path) || old.as_ref().is_some_and(is_listed);
         if is_part && output::is_replaceable(&place, is_generated)? {
             ours.push(path);
-        } else if is_part || !is_other_output(&place) {
+        } else if is_part || !may_stay(&place) {
             others.push(path);
         }
     }
@@ -287,12 +291,6 @@ fn older_files(out: &Path, new: &Tree) -> Result<Vec<String>> {
             listed(others)
         ),
     }
-}
-
-/// Returns whether a file that is no part of a handout may stay in its folder, such as its archive.
-fn is_other_output(path: &Path) -> bool {
-    output::is_bookkeeping(path)
-        || path.is_file() && fs::read(path).is_ok_and(|bytes| output::was_written(path, &bytes))
 }
 
 /// Reads a handout from a folder, as it was before its dependencies were vendored.

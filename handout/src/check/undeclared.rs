@@ -21,13 +21,19 @@ pub(crate) fn find(handout: &Tree, unselected: &Tree) -> Vec<String> {
     }
 
     let is_undeclared =
-        |path: &&String| path.ends_with(".rs") && !declared.contains(*path) && !is_target(path, handout);
+        |path: &&String| is_source(path) && !declared.contains(*path) && !is_target(path, handout);
     let complaint = |path| {
         format!(
-            "{path}: no file of the handout declares this module; begin it with `// SOLUTION FILE`, or declare it in a skeleton"
+            "{path}: no file of the handout declares this module; begin it with `// SOLUTION FILE`, declare it in a skeleton, or remove it"
         )
     };
     handout.0.keys().filter(is_undeclared).map(complaint).collect()
+}
+
+/// Returns whether a file is a source, or a copy of one, such as `server.rs.bak` or `server.rs~`.
+fn is_source(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    name.rsplit_once(".rs").is_some_and(|(_, rest)| !rest.starts_with(char::is_alphanumeric))
 }
 
 /// Returns the paths that the modules of a file may have. They lie beside it if it is the root of a crate, or a `mod.rs`.
@@ -47,7 +53,7 @@ fn modules(path: &str, source: &[u8]) -> Vec<String> {
 fn named_files(path: &str, text: &[u8]) -> Vec<String> {
     let text = portable::decode(text);
     let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let quoted = code.flat_map(|line| line.split('"')).filter(|piece| piece.ends_with(".rs"));
+    let quoted = code.flat_map(|line| line.split('"')).filter(|piece| is_source(piece));
     quoted.filter_map(|name| normal(&format!("./{}/{name}", folder_of(path)))).collect()
 }
 
@@ -92,7 +98,12 @@ mod tests {
         }
         assert_eq!(find(&handout, &Tree::default()), [""; 0]);
 
-        let leaks = ["lab/src/hint.rs", "lab/src/server/membership.rs", "lab/src/server_old.rs"];
+        let leaks = [
+            "lab/src/hint.rs",
+            "lab/src/server.rs.bak",
+            "lab/src/server/membership.rs",
+            "lab/src/server_old.rs",
+        ];
         for path in leaks {
             handout.add_text(path, "");
         }

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use portable::output;
 
-use crate::console::listed;
+use crate::console::{listed, note};
 use crate::grade::migration;
 use crate::grade::report::{FEEDBACK, GROUP_FEEDBACK};
 use crate::grade::roster::GRADEBOOK;
@@ -34,15 +34,18 @@ const FILES: [&str; 13] = [
 ///
 /// It has something else under a name that the grader uses, or `cargo clean` would delete it. Nothing has changed then.
 pub(crate) fn claim(out: &Path) -> Result<()> {
+    let folder = out.display();
+    let danger = output::is_in_target(out)
+        .then(|| format!("`cargo clean` would delete `{folder}` with the uploads and your adjustments"));
     if log::is_in(out) {
+        if let Some(danger) = danger {
+            note(format!("warning: {danger}; move it out of `target`"));
+        }
         return migration::migrate(out, &FILES);
     }
-
-    let folder = out.display();
-    ensure!(
-        !output::is_in_target(out),
-        "`cargo clean` would delete `{folder}` with the uploads and your adjustments; give an `--out` outside `target`"
-    );
+    if let Some(danger) = danger {
+        bail!("{danger}; give an `--out` outside `target`");
+    }
 
     // A first run may have ended before its log began.
     let has_begun = out.join(".work/lock").exists();

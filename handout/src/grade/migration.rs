@@ -9,6 +9,7 @@ use format::paths_below;
 use portable::output;
 
 use crate::console::note;
+use crate::grade::intake::Content;
 use crate::grade::marks;
 use crate::grade::roster::{GradebookOptions, Roster};
 use crate::grade::store::grades::EARLIER;
@@ -22,7 +23,8 @@ pub(crate) fn migrate(out: &Path, top: &[&str]) -> Result<()> {
     }
     convert_marks(out)?;
     // The oldest rosters learn from the last gradebook which grades were written, and a failed run deletes that.
-    let roster = Roster::read(&GradebookOptions::default(), &[out]).ok().flatten();
+    let mut roster = Roster::read(&GradebookOptions::default(), &[out]).ok().flatten();
+    roster.iter_mut().for_each(Roster::protect_typed_grades);
 
     let submissions = out.join("submissions");
     let is_upload = |path: &str| path.contains('/') && path.ends_with("/sources");
@@ -65,6 +67,27 @@ pub(crate) fn convert_marks(out: &Path) -> Result<()> {
     output::edit(&path, text.as_bytes()).with_context(|| format!("cannot write `{}`", path.display()))?;
     note(format!("converted `{}` to UTF-8; the original is `{}`", path.display(), original.display()));
     Ok(())
+}
+
+/// Returns an upload with the files that were kept of it, if those releases have only decoded it in another way. Its hash, which marks
+/// and reviews refer to, then stays the same.
+pub(crate) fn as_kept(upload: Content, kept: impl FnOnce() -> Option<Content>) -> Content {
+    let is_undecoded = |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).contains(['\0', '\u{fffd}']);
+    if !upload.tree.taken.values().any(is_undecoded) {
+        return upload;
+    }
+
+    let in_ascii = |content: &Content| {
+        let mut files = content.tree.taken.clone();
+        for bytes in files.values_mut() {
+            bytes.retain(|byte| byte.is_ascii() && !b"\0\r".contains(byte));
+        }
+        files
+    };
+    match kept().filter(|kept| in_ascii(kept) == in_ascii(&upload)) {
+        Some(kept) => Content { tree: kept.tree, ..upload },
+        None => upload,
+    }
 }
 
 /// Decodes as those releases did. They guessed UTF-16, took invalid bytes for Windows-1252, and accepted CR as a line end.

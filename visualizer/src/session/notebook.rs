@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use portable::os::files::canonical;
 use portable::output;
 use trace::file::{Mark, Note};
 use trace::model::Model;
@@ -24,8 +23,10 @@ pub struct Notebook {
     pub path: Option<PathBuf>,
     /// The folder in which branches are saved by default, and so are notes on a trace that `cargo clean` would delete.
     pub folder: Option<PathBuf>,
-    /// The files that this session has saved.
-    saved: Vec<PathBuf>,
+    /// The file that this session has saved last.
+    saved: Option<PathBuf>,
+    /// The digests of the files that it has opened or saved. Any other has something that the session lacks.
+    seen: Vec<String>,
     /// The name under which notes are written.
     pub author: String,
     /// The watched expressions.
@@ -41,7 +42,9 @@ impl Notebook {
     pub(super) fn new(model: &Model, path: Option<PathBuf>) -> Self {
         let saved = model.file().view.watch.iter().take(WATCHES_MAX);
         let watches = saved.filter_map(|text| Expression::parse(text).ok()).collect();
-        Self { path, watches, ..Self::default() }
+        let seen =
+            Vec::from_iter(path.as_ref().and_then(|path| fs::read(path).ok()).map(|json| digest(&json)));
+        Self { path, watches, seen, ..Self::default() }
     }
 
     /// Says what is not in a file; `None` if everything is.
@@ -52,6 +55,10 @@ impl Notebook {
             (false, false) => None,
         }
     }
+}
+
+fn digest(json: &[u8]) -> String {
+    trace::code::digest(&portable::decode(json))
 }
 
 impl Session {
@@ -117,13 +124,14 @@ impl Session {
         let watches = self.notebook.watches.iter().map(|watch| watch.text().to_owned());
         self.model.people().view.watch = watches.collect();
         let own = self.live.as_ref().map_or(&self.notebook.path, |live| &live.tree.branch().saved_as);
-        let is_other = |other: &PathBuf| canonical(other).ok() != canonical(&path).ok();
-        let replaced = if path.exists() && own.iter().all(is_other) { ", replacing that file" } else { "" };
-        let is_foreign = own.iter().chain(&self.notebook.saved).all(is_other);
+        let replaced =
+            if path.exists() && own.as_ref() != Some(&path) { ", replacing that file" } else { "" };
 
         // The file is not recorded as an output: it is a person's work, which no search may replace.
+        let mut seen = self.notebook.seen.clone();
         let write = |path: &Path, json: &[u8]| {
-            if is_foreign && fs::read(path).ok().as_deref() != Some(json) {
+            seen.push(digest(json));
+            if !output::is_replaceable(path, |old| seen.contains(&digest(old)))? {
                 output::check(path)?;
             }
             output::replace(path, json)
@@ -134,7 +142,8 @@ impl Session {
             self.model.saved().save_with(&path, write)
         };
         saved.map_err(|error| error.to_string())?;
-        self.notebook.saved.push(path.clone());
+        self.notebook.seen = seen;
+        self.notebook.saved = Some(path.clone());
 
         self.notebook.unsaved_steps = self.live.as_mut().is_some_and(|live| {
             live.tree.save_as(&path);
@@ -162,7 +171,7 @@ impl Session {
 
         let stem = path.as_ref().and_then(|path| path.file_stem()?.to_str());
         let mut stem = stem.unwrap_or(&self.model.file().origin.lab).to_owned();
-        let mut own = saved.last();
+        let mut own = saved.as_ref();
         if let Some(live) = &self.live {
             let harmless =
                 |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
@@ -175,5 +184,35 @@ impl Session {
         let suffixes = [String::new()].into_iter().chain((2..).map(|number: u32| format!("-{number}")));
         let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}{suffix}.json")));
         paths.find(|path| own == Some(path) || !path.exists())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::sample;
+
+    use super::*;
+
+    #[test]
+    fn notes_are_saved_outside_target_and_over_nobody_elses() {
+        let dir = tempfile::tempdir().unwrap();
+        let (found, kept) = (dir.path().join("target/traces/t.json"), dir.path().join("saved-traces/t.json"));
+        fs::write(dir.path().join("Cargo.toml"), "").unwrap();
+        sample::violated().save(&found).unwrap();
+        let annotated = |path: &Path, note: &str| {
+            let mut session =
+                Session::new(Model::new(trace::TraceFile::load(path).unwrap()), Some(path.to_owned()));
+            session.notebook.folder = kept.parent().map(Path::to_owned);
+            session.note(note).unwrap();
+            session
+        };
+
+        annotated(&found, "first note").save("").unwrap();
+        let (mut slow, mut fast) = (annotated(&kept, "slow note"), annotated(&kept, "fast note"));
+        fast.save("").unwrap();
+        assert!(slow.save("").unwrap_err().contains("changed since"));
+
+        let [found, kept] = [&found, &kept].map(|path| fs::read_to_string(path).unwrap());
+        assert!(!found.contains("first note") && kept.contains("first note") && kept.contains("fast note"));
     }
 }

@@ -200,13 +200,12 @@ impl TraceFile {
         write(path, &json).map_err(write_error)
     }
 
-    /// Refuses a path that the user has named for a trace, if something other than a trace is there.
+    /// Refuses a path that the user has named for a trace, unless it is free or has a trace without notes and bookmarks.
     #[doc(hidden)]
     pub fn check_destination(path: &Path) -> Result<(), TraceFileError> {
+        let is_plain = || Self::load(path).is_ok_and(|old| old.notes.is_empty() && old.marks.is_empty());
         match output::check(path) {
-            Err(source) if Self::load(path).is_err() => {
-                Err(TraceFileError::Write { path: path.to_owned(), source })
-            }
+            Err(source) if !is_plain() => Err(TraceFileError::Write { path: path.to_owned(), source }),
             _ => Ok(()),
         }
     }
@@ -339,6 +338,8 @@ pub fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(from: D) -
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn violated() -> TraceFile {
@@ -358,7 +359,8 @@ mod tests {
         trace.save(&path).unwrap();
         assert_eq!(TraceFile::load(&path).unwrap(), trace);
         let left: Vec<_> = fs::read_dir(path.parent().unwrap()).unwrap().collect();
-        assert_eq!(left.len(), 1, "no temporary file stays: {left:?}");
+        assert!(path.with_file_name(output::RECORD).exists());
+        assert_eq!(left.len(), 2, "no temporary file stays: {left:?}");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Ends every command: computes the grades from the log, the marks and the roster, writes all reports, and prints the grades that changed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ use crate::grade::review::student::Student;
 use crate::grade::review::students::{self, Decided};
 use crate::grade::review::ties::Ties;
 use crate::grade::review::{offers, paste};
-use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
+use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, LeftOut, Roster};
 use crate::grade::store::class::Class;
 use crate::grade::store::downloads::Downloads;
 use crate::grade::store::grades::Graded;
@@ -214,6 +214,23 @@ impl Published<'_> {
         }
     }
 
+    /// Prints the students that the gradebook lacks.
+    fn list_left_out(&self, left_out: &BTreeMap<usize, LeftOut>) {
+        if !left_out.is_empty() {
+            say(format!("left out of the gradebook: {}", left_out.len()));
+        }
+
+        let all =
+            self.students.iter().filter_map(|student| Some((&student.name, left_out.get(&student.row?)?)));
+        let (imported, others): (Vec<_>, Vec<_>) = all.partition(|(_, why)| **why == LeftOut::Imported);
+        for (name, why) in others {
+            say(format!("  {}: {why}", listed([name])));
+        }
+        if !imported.is_empty() {
+            say(format!("  {}: {}", listed(imported.iter().map(|(name, _)| name)), LeftOut::Imported));
+        }
+    }
+
     /// Prints the changed grades, the flags, and the places of the reports. Returns false if they were withheld, or if there are flags and `strict` is set.
     pub(crate) fn conclude(&self, strict: bool) -> bool {
         if self.is_withheld {
@@ -252,14 +269,7 @@ impl Published<'_> {
             if !absent.is_empty() {
                 say(format!("{} without a submission: {}", count(absent.len(), "student"), listed(absent)));
             }
-            if !left_out.is_empty() {
-                say(format!("left out of the gradebook: {}", left_out.len()));
-            }
-            for student in &self.students {
-                if let Some(why) = student.row.and_then(|row| left_out.get(&row)) {
-                    say(format!("  {}", listed([format!("{}: {why}", student.name)])));
-                }
-            }
+            self.list_left_out(left_out);
             say(format!("the gradebook: {} ({column})", self.out.join(GRADEBOOK).display()));
         }
         let feedback = self.out.join(report::FEEDBACK);

@@ -39,11 +39,13 @@ pub(crate) enum LeftOut {
     UnknownScale,
     #[error("the platform's {0} stays")]
     OnPlatform(String),
+    #[error("imported already")]
+    Imported,
 }
 
 impl LeftOut {
     pub(crate) fn is_in_doubt(&self) -> bool {
-        !matches!(self, Self::OnPlatform(_))
+        matches!(self, Self::Flagged | Self::UnknownScale)
     }
 }
 
@@ -86,6 +88,9 @@ impl Roster {
                 left_out.insert(*row, LeftOut::Flagged);
             } else if is_scale_open {
                 left_out.insert(*row, LeftOut::UnknownScale);
+            } else if self.is_kept && self.grade(*row).as_ref() == grades.get(row) {
+                // Importing it again could only undo a later edit.
+                left_out.insert(*row, LeftOut::Imported);
             }
         }
 

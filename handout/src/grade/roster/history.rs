@@ -100,6 +100,13 @@ impl History {
         self.all(student).any(|written| written == grade)
     }
 
+    /// Forgets the permission to replace cells that no gradebook has written.
+    pub(super) fn replace_only_own(&mut self) {
+        let mut replaceable = std::mem::take(&mut self.replaceable);
+        replaceable.retain(|student, grade| self.has(student, grade));
+        self.replaceable = replaceable;
+    }
+
     /// Returns the last grade that the grader gave a student.
     pub(super) fn last(&self, student: &str) -> Option<&String> {
         self.books.last()?.get(student)

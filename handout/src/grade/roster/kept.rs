@@ -87,6 +87,10 @@ impl Roster {
                 fs::File::open(&path)?.take(MOST_BYTES + 1).read_to_end(&mut bytes)?;
                 ensure!(bytes.len() as u64 <= MOST_BYTES, "it has more than {} MiB", MOST_BYTES >> 20);
                 ensure!(
+                    !portable::output::was_written(&path, &bytes),
+                    "the grader wrote it, and may have left students out; give your list or the platform's export"
+                );
+                ensure!(
                     !matches!(bytes[..], [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, ..]),
                     "it is a workbook; save it as CSV"
                 );
@@ -98,7 +102,8 @@ impl Roster {
                 kept.added = kept.added.after(before, &Table::parse(&kept.text)?);
             }
             kept.out_of = options.out_of.or(kept.out_of);
-            let roster = Self::new(kept, options.column.as_deref())?;
+            let roster =
+                Self { is_kept: options.roster.is_none(), ..Self::new(kept, options.column.as_deref())? };
             if let Some((given, stated)) = options.out_of.zip(roster.stated_maximum)
                 && given != stated
             {
@@ -154,6 +159,11 @@ impl Roster {
             }
         }
         Some(self.history_with(written, &[].into()))
+    }
+
+    /// Protects the grades that people had typed, and that the first gradebook of an earlier release was to replace.
+    pub(crate) fn protect_typed_grades(&mut self) {
+        self.kept.history.iter_mut().for_each(History::replace_only_own);
     }
 
     /// Keeps it in a folder of results, with the grades of its gradebook, for later runs of `mark` and `grade`.

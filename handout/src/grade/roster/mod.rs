@@ -66,6 +66,8 @@ pub(crate) struct Roster {
     is_new_column: bool,
     /// Whether it differs from the last run's.
     is_new: bool,
+    /// Whether an earlier run was given it, so that the platform may have other grades by now.
+    is_kept: bool,
     stated_maximum: Option<f64>,
     /// The reason to doubt that a new column is meant.
     question: Option<String>,
@@ -125,6 +127,7 @@ impl Roster {
             column,
             is_new_column,
             is_new: false,
+            is_kept: false,
             question,
             own: Cells::new(),
             undone: Cells::new(),

@@ -25,7 +25,7 @@ use crate::grade::store::earlier::Earlier;
 use crate::grade::store::grades::{Graded, Grading, Version, earlier_folder, total};
 use crate::grade::store::log::Log;
 use crate::grade::store::shard;
-use crate::grade::{folder, marks, report};
+use crate::grade::{folder, marks, migration, report};
 use crate::parallel::{in_jobs, locked};
 
 /// A run of `grade` with its open log.
@@ -253,7 +253,13 @@ impl<'a> Pending<'a> {
     /// Grades a submission, unless the log has its grade, and appends the grade to the log.
     fn latest(&self, submission: &Submission, run: Runner<'_>) -> Result<()> {
         let (started, name) = (Instant::now(), &submission.name);
-        let content = submission.read(self.course);
+        let kept = || {
+            self.facts
+                .folders()
+                .into_iter()
+                .find_map(|out| sources::of_version(&out.join("submissions").join(name), self.course).ok())
+        };
+        let content = submission.read(self.course).map(|content| migration::as_kept(content, kept));
         let mut new = match &content {
             Ok(content) => {
                 Graded { origin: content.origin.clone(), ..Graded::new(name, content.tree.hash()) }

@@ -6,6 +6,7 @@ use encoding_rs::{MACINTOSH, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
 use portable::output::RECORD;
 
 use super::folder::Folder;
+use crate::grade::intake::tests::{folder, zip};
 use crate::grade::mark;
 
 fn utf_16(text: &str) -> Vec<u8> {
@@ -68,5 +69,23 @@ fn marks_that_an_earlier_release_could_read_are_converted_once() {
         assert_eq!(out.read("marks.toml"), marks);
         assert_eq!(fs::read(file.with_extension("original.toml")).unwrap(), bytes);
         assert_eq!(out.last_column("gradebook.csv"), ["25"]);
+    }
+}
+
+#[test]
+fn an_upload_that_an_earlier_release_decoded_otherwise_is_not_new() {
+    let upload = |comment: &[u8]| {
+        let files = [("server", comment), ("tally", b"// 30")];
+        let files = files.map(|(name, bytes)| (format!("labs/echo/src/{name}.rs"), bytes.to_vec()));
+        folder(&[("a.zip".to_owned(), zip(&files))])
+    };
+
+    for bytes in [b"// Zo\xeb".to_vec(), utf_16("// Zoë")] {
+        let mut out = Folder::new("id,Grade\na,", "");
+        out.grade_path(upload("// Zoë".as_bytes()).path());
+        out.again("a", Some(40)).unwrap().gives("40", "");
+
+        out.grade_path(upload(&bytes).path()).gives("40", "");
+        out.grade_path(upload(b"// New, Zo\xeb").path()).gives("30?", "a new upload counts");
     }
 }

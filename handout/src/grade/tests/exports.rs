@@ -3,6 +3,8 @@
 use std::fs;
 
 use super::folder::{CANVAS, Folder};
+use crate::grade::mark;
+use crate::grade::options::Outcome;
 use crate::grade::run::facts::Facts;
 
 fn export(a: &str, b: &str) -> String {
@@ -47,6 +49,39 @@ fn a_flagged_grade_is_imported_only_after_its_review() {
 
     assert_eq!(out.paste().gives("0 30", "").last_column("gradebook.csv"), ["0", "30"]);
     assert!(!out.read("submissions/a/feedback.txt").contains("provisional"));
+}
+
+#[test]
+fn a_typed_grade_stays_although_an_earlier_release_would_have_replaced_it() {
+    let mut out = Folder::new(export("25", ""), "[[overwrite]]\nstudent = 'a'\nplatform_grade = 25")
+        .with("--column=Lab");
+    out.grade(&[("a.zip", 30), ("b.zip", 30)]).gives("30 30", "");
+    out.marks.clear();
+    fs::remove_file(out.path().join(portable::output::RECORD)).unwrap();
+
+    assert!(mark(out.path(), &out.prepare().outcome).unwrap());
+    assert_eq!(out.imported(), [None, Some("30".to_owned())]);
+}
+
+#[test]
+fn a_run_without_a_new_export_imports_no_grade_twice() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.roster = export("20", "30");
+    out.mark();
+
+    fs::write(out.path().join("marks.toml"), "[[deduct]]\nsubmissions = ['b']\npoints = 5\nwhy = ''")
+        .unwrap();
+    assert!(mark(out.path(), &Outcome::default()).unwrap());
+    assert_eq!(out.imported(), [None, Some("25".to_owned())]);
+}
+
+#[test]
+fn the_gradebook_is_no_roster() {
+    let mut out = Folder::new(export("", ""), "");
+    let mut options = out.grade(&[("a.zip", 0), ("b.zip", 30)]).prepare();
+    options.outcome.gradebook.roster = Some(out.path().join("gradebook.csv"));
+    assert!(format!("{:#}", Facts::read(&options).unwrap_err()).contains("may have left students out"));
 }
 
 #[test]

@@ -139,6 +139,10 @@ fn failed(error: &QueryError, disk: Option<&Disk>, console: &mut Console<'_>) ->
             ", so the search has no result. A search without `--processes` and `--hosts` names code that ends its process",
             ExitCode::NotRunning,
         ),
+        QueryError::Disk(DiskError::Occupied(_)) => (" (`--resume` continues it)", ExitCode::Usage),
+        QueryError::Disk(DiskError::Different { .. }) => {
+            ("; repeat the options of its first run, or give another folder", ExitCode::Usage)
+        }
         QueryError::Disk(DiskError::Io { .. } | DiskError::Damaged(_)) => ("", ExitCode::BadFile),
         _ => ("", ExitCode::Usage),
     };
