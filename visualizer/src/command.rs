@@ -74,8 +74,8 @@ mod tests {
     use std::path::Path;
 
     use tempfile::TempDir;
-    use trace::TraceFile;
-    use trace::sample;
+    use trace::file::{Site, SiteKind};
+    use trace::{TraceFile, code, sample};
 
     use super::*;
 
@@ -135,6 +135,27 @@ mod tests {
     }
 
     #[test]
+    fn a_page_has_source_code_only_on_request() {
+        let dir = folder();
+        let here = dir.path();
+        let marker = ["// SOLUTION", "FILE"].join(" ");
+        for (first_line, expected) in [("// Mine.", [false, true, true]), (&marker, [false, false, true])] {
+            let source = format!("{first_line}\nsecret_code();\n");
+            std::fs::write(here.join("a.rs"), &source).unwrap();
+            let site =
+                Site { digest: code::digest(&source), ..Site::new(SiteKind::Send, "a.rs", 2, String::new()) };
+            let mut trace = sample::violated();
+            trace.set_sites(&[[site].into()]);
+            trace.save(&here.join("t.json")).unwrap();
+
+            let has_code = |options| {
+                command(here, &format!("export t.json --to html{options}")).1.contains("secret_code")
+            };
+            assert_eq!(["", " --source .", " --source . --solutions"].map(has_code), expected);
+        }
+    }
+
+    #[test]
     fn exports_to_the_output_or_to_a_file() {
         let dir = folder();
         let here = dir.path();
@@ -150,7 +171,7 @@ mod tests {
             "export t.json",
             "export t.json --to pdf",
             "export t.json --to svg -o t.json",
-            "export t.json --to svg -o nowhere/t.svg",
+            "export t.json --to svg -o t.json/t.svg",
             "export other.json --to svg",
             "export gone.json --to svg",
             "export t.json --to html --watch max(",

@@ -75,7 +75,7 @@ fn a_search_from_here_ends_at_a_deed() {
     let (code, out, err) = run(&here, &args);
     assert_eq!((code, err.as_str()), (0, ""), "{out}");
     insta::assert_snapshot!(out.replace(&format!("{}/", here.display()), ""));
-    let saved = "target/traces/hostile-main.1.json";
+    let saved = "saved-traces/hostile-main.1.json";
     let (code, out, err) = run(&here, &["replay", saved, "--plain", "-c", "tree"]);
     assert_eq!((code, err.as_str()), (0, ""), "{out}");
     insta::assert_snapshot!(out, @r"

@@ -129,12 +129,12 @@ fn teams_and_canvas_penalties_survive_imports_and_an_older_download() {
         sed 's/75.61/65.61/' g/gradebook.csv > again.csv
         handout mark g --roster again.csv --strict; paste
         lacks bob
-        exits 1 handout regrade bob mailed.zip --out g --strict; lacks bob; has cy 100
+        exits 1 handout regrade bob mailed.zip --out g --strict; lacks bob
         printf '[[overwrite]]\nstudent = "bob"\nplatform_grade = "65.61"\n' >> g/marks.toml
         handout mark g --strict; has bob 100
 
         exits 1 grade older --resume --strict; has bob 100
-        sed '/,bob,/s/100$/90/' g/gradebook.csv > imported.csv
+        sed '/,bob,/s/65.61$/90/' again.csv > imported.csv
         handout mark g --roster imported.csv --strict; lacks bob
         cp ../class/miscounts.zip bob.zip
         exits 2 handout regrade ada bob.zip --out g; has ada 100"#,

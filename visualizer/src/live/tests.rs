@@ -627,7 +627,8 @@ fn a_default_save_overwrites_only_the_file_of_its_own_branch() {
             0
         );
     }
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 4);
+    let files = std::fs::read_dir(folder.path()).unwrap().flatten();
+    assert_eq!(files.filter(|file| !portable::output::is_bookkeeping(&file.path())).count(), 4);
 }
 
 #[test]

@@ -127,14 +127,16 @@ impl Session {
         let replaced =
             if path.exists() && own.as_ref() != Some(&path) { ", replacing that file" } else { "" };
 
-        // The file is not recorded as an output: it is a person's work, which no search may replace.
+        // With notes or bookmarks, the file is a person's work. It is not recorded as an output then, so no later command replaces it.
+        let is_annotated = !(self.model.file().notes.is_empty() && self.model.file().marks.is_empty());
         let mut seen = self.notebook.seen.clone();
         let write = |path: &Path, json: &[u8]| {
             seen.push(digest(json));
             if !output::is_replaceable(path, |old| seen.contains(&digest(old)))? {
                 output::check(path)?;
             }
-            output::replace(path, json)
+            output::replace(path, json)?;
+            if is_annotated { Ok(()) } else { output::adopt(path) }
         };
         let saved = if self.is_live() {
             self.branch_file().save_with(&path, write)

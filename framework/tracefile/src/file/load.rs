@@ -205,7 +205,9 @@ impl TraceFile {
     pub fn check_destination(path: &Path) -> Result<(), TraceFileError> {
         let is_plain = || Self::load(path).is_ok_and(|old| old.notes.is_empty() && old.marks.is_empty());
         match output::check(path) {
-            Err(source) if !is_plain() => Err(TraceFileError::Write { path: path.to_owned(), source }),
+            Err(source) if source.kind() == io::ErrorKind::AlreadyExists && !is_plain() => {
+                Err(TraceFileError::Write { path: path.to_owned(), source })
+            }
             _ => Ok(()),
         }
     }
