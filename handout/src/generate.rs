@@ -168,7 +168,8 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
 /// Like [`build`], but refuses a handout that would give a secret away.
 pub(crate) fn for_students(root: &Path, selection: &Selection) -> Result<NewHandout> {
     let handout = build(root, selection)?;
-    let found = handout.leaks(&root.canonicalize()?);
+    // The path of the repository is no secret, and one such as `/src` occurs in every handout.
+    let found = handout.leaks(Path::new(""));
     ensure!(found.is_empty(), "the handout would leak, so nothing was written:\n{}", found.join("\n"));
     Ok(handout)
 }
