@@ -43,7 +43,7 @@ fn peer() {
 fn shared(others: &str) -> Result<Results, Lost> {
     let (ours, theirs) = UnixStream::pair().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_dataflow"));
-    command.args(["3", ""]).arg(env::current_exe().unwrap()).args(["--exact", "peer", "--ignored"]);
+    command.args(["3", "", ""]).arg(env::current_exe().unwrap()).args(["--exact", "peer", "--ignored"]);
     let mut program =
         command.env(JOINS, others).stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).spawn().unwrap();
     drop(command);
