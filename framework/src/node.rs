@@ -64,6 +64,10 @@ pub trait Node: Data {
     /// Whether a handler may call [`Context::choose`]. Such a node is cloned before each handler, so that it can be rolled back.
     const CHOOSES: bool = false;
 
+    /// The fields that serde skips, and on which no property depends, such as `&["cache"]`. A check does not pass with any other skipped
+    /// field, since it cannot tell states apart by one. A name may also be that of a field in a message.
+    const HARMLESS: &'static [&'static str] = &[];
+
     /// Called once, before any event.
     fn init(&mut self, ctx: &mut ContextOf<Self>) {
         let _ = ctx;

@@ -149,7 +149,7 @@ fn ask(
     let questions = Questions {
         stuck: None,
         properties: &[property],
-        losses: None,
+        losses: 0,
         max_handler_calls,
         seed: 0,
         stops_early: false,

@@ -4,11 +4,13 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use framework::Address;
+use framework::model::CrashPoints;
 use framework::sorted::SortedSet;
 use framework::testing::{Outcome, Predicate, StepPredicate, Tracker, View, guard};
 
 use crate::model::deadlock::PartialEnds;
 use crate::model::ignored::Ignored;
+use crate::model::persisting::Persisting;
 use crate::model::state::State;
 use crate::settings::Settings;
 
@@ -29,6 +31,8 @@ pub(crate) struct Config {
     pub(crate) sought: Vec<Predicate>,
     /// `None` on duplicating links. Walks ignore it.
     pub(crate) capacity: Option<Capacity>,
+    pub(crate) crash_points: CrashPoints,
+    pub(crate) persisting: Persisting,
 }
 
 /// A bound on the messages that each link holds; see [`Query::capacity`](crate::Query::capacity).
@@ -79,6 +83,8 @@ impl Config {
             tracker: None,
             sought: Vec::new(),
             capacity: None,
+            persisting: Persisting::new(starts.first().map_or(&[], |start| &start.locals)),
+            crash_points: starts.first().map_or(CrashPoints::All, |start| CrashPoints::on(start.links())),
             settings,
         }
     }

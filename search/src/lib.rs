@@ -103,6 +103,7 @@ pub use supervisor::{CancelToken, Progress, ProgressCallback};
 pub use query::advice::Syntax;
 pub use query::allocation::{Allocation, Turn};
 pub use query::auto::{SearchDrawn, SearchTurn, Unsearched};
+pub use query::faults::ImpliedCrash;
 pub use query::obligation::{Conclusion, Obligation, ObligationKind, Status};
 pub use query::omission::Omission;
 pub use query::refusal::{Feature, QueryError, Refusal};

@@ -1,7 +1,7 @@
 //! One call of a handler, separate from the run that it belongs to.
 
 use framework::Address;
-use framework::model::{Input, Transition};
+use framework::model::{CrashPoint, CrashPoints, Input, Transition};
 use framework::testing::guard::{self, Panic};
 use framework::testing::{EncodeError, Event, HandlerFault, Interrupted, Local, Sent};
 
@@ -20,6 +20,8 @@ pub(crate) struct Job {
     pub(crate) before: Option<Local>,
     /// The call of persist before which the node crashes, if that matters.
     pub(crate) crash_in_handler: Option<usize>,
+    /// The points at which that matters.
+    pub(crate) points: CrashPoints,
 }
 
 /// The result of a job.
@@ -59,21 +61,22 @@ impl Job {
     }
 
     fn handle(&mut self) -> Result<Vec<Sent>, EncodeError> {
-        let Self { address, event, local, .. } = self;
+        let Self { address, event, local, points, .. } = self;
         let Some(happens) = event else {
-            return Ok(local.apply_lazily(*address, Transition::Handle(Input::Init))?.sent);
+            return Ok(local.apply_lazily(*address, Transition::Handle(Input::Init), *points)?.sent);
         };
         if let Some(persist) = self.crash_in_handler
             && matches!(happens, Event::Deliver(_) | Event::Fire { .. })
         {
-            let during = Some(Interrupted { event: Box::new(happens.clone()), persist });
+            let during =
+                Some(Interrupted { event: Box::new(happens.clone()), before: CrashPoint::Persist(persist) });
             let crash = Event::Crash { node: *address, during };
-            let sent = local.apply_lazily(*address, crash.transition())?.sent;
+            let sent = local.apply_lazily(*address, crash.transition(), *points)?.sent;
             if !local.up {
                 *event = Some(crash);
                 return Ok(sent);
             }
         }
-        Ok(local.apply_lazily(*address, happens.transition())?.sent)
+        Ok(local.apply_lazily(*address, happens.transition(), *points)?.sent)
     }
 }

@@ -117,7 +117,7 @@ impl World {
             } else {
                 Local::new(node.boxed())
             };
-            Cell::new(address, local.on(system.links()), 0, Fate::Normal)
+            Cell::new(address, local, 0, Fate::Normal)
         };
         let record = Record {
             seed: settings.seed,
@@ -318,7 +318,16 @@ impl World {
             cell.began = self.now;
         }
         let before = wants_before.then(|| local.clone());
-        Job { node, address: cell.address, event, local, before, crash_in_handler: cell.crash_in_handler }
+        let points = framework::model::CrashPoints::on(self.record.system.links());
+        Job {
+            node,
+            address: cell.address,
+            event,
+            local,
+            before,
+            crash_in_handler: cell.crash_in_handler,
+            points,
+        }
     }
 
     /// Fires an overdue lease of a node that is not paused. This comes before any other event of the node, even while its timers are
@@ -618,7 +627,7 @@ impl World {
     ) -> Result<usize, RunError> {
         node.join_system();
         self.record.system.add_down(address, node.boxed()).map_err(RunError::System)?;
-        let local = Local::new_down(node).on(self.record.system.links());
+        let local = Local::new_down(node);
         self.nodes.push(Cell::new(address, local, self.now, fate));
         self.draw_clock_rate(self.nodes.len() - 1);
         self.version += 1;

@@ -133,6 +133,10 @@ pub trait AnyNode: Send + Sync {
     fn set_pace(&mut self, _pace: Pace) {}
     /// Called when the node is added to a system or a run. A client worker then takes the default pace, unless it has one.
     fn join_system(&mut self) {}
+    /// Returns [`Node::HARMLESS`].
+    fn harmless_fields(&self) -> &'static [&'static str] {
+        &[]
+    }
     /// Returns [`Node::CHOOSES`].
     fn may_choose(&self) -> bool {
         false
@@ -268,6 +272,9 @@ impl<N: Node> AnyNode for N {
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         None
+    }
+    fn harmless_fields(&self) -> &'static [&'static str] {
+        N::HARMLESS
     }
     fn may_choose(&self) -> bool {
         N::CHOOSES

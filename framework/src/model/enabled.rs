@@ -5,7 +5,7 @@ use std::iter;
 use crate::model::links::Links;
 use crate::model::local::{Local, Refusal, within_budget};
 use crate::model::timers::PendingTimer;
-use crate::model::transition::{Input, Stimulus, Transition};
+use crate::model::transition::{Input, Transition};
 
 /// The facts outside its node on which one event depends.
 ///
@@ -54,11 +54,6 @@ pub trait Environment {
 
     /// Whether nothing has happened yet but `init`s and crashes in them.
     fn is_starting(&self) -> bool {
-        false
-    }
-
-    /// Whether the search looks for deadlocks, and so assumes that no message or action is lost.
-    fn seeks_deadlocks(&self) -> bool {
         false
     }
 
@@ -121,12 +116,7 @@ fn handles<'a>(
 
 fn crashes(local: &Local, environment: &impl Environment) -> Result<(), Refusal<'static>> {
     require(local.up, Refusal::Down)?;
-    require(environment.has_crash_left(), Refusal::NoFaultLeft)?;
-    // A crash at an open choice equals one before the event, except that it loses the message, or spends the action or the restart.
-    // That would look like a deadlock. No state precedes `init`, so a crash there has no such substitute.
-    let wastes_event = local.suspended().is_some_and(|event| !matches!(event, Stimulus::Init));
-    require(!(wastes_event && environment.seeks_deadlocks()), Refusal::Choosing)?;
-    require(local.may_crash(environment.links()), Refusal::Choosing)
+    require(environment.has_crash_left(), Refusal::NoFaultLeft)
 }
 
 #[inline]

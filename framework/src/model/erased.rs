@@ -96,6 +96,7 @@ impl<E: Erasure> Node for Erased<E> {
     type Timer = <E::Node as Node>::Timer;
 
     const CHOOSES: bool = E::Node::CHOOSES;
+    const HARMLESS: &'static [&'static str] = E::Node::HARMLESS;
 
     fn init(&mut self, ctx: &mut ContextOf<Self>) {
         Node::init(self.node_mut(), ctx);
@@ -159,6 +160,9 @@ impl<E: Erasure> AnyNode for Hosted<E> {
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         None
+    }
+    fn harmless_fields(&self) -> &'static [&'static str] {
+        E::Node::HARMLESS
     }
     fn may_choose(&self) -> bool {
         E::Node::CHOOSES

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::address::Address;
+use crate::model::crash::CrashPoint;
 use crate::model::timers::PendingTimer;
 use crate::model::transition::{During, Input, Stimulus, Transition};
 use crate::payload::Payload;
@@ -54,17 +55,13 @@ pub enum Event {
     },
 }
 
-/// An event whose handler a crash interrupts, just before the node persists something: the messages it sent before that
-/// are in the network, and the state it was about to save is lost.
-///
-/// No other point in a handler needs an event: a crash before the first effect equals one without the event, and a
-/// crash after the last save equals one after the handler, because every message may be lost anyway.
+/// An event whose handler a crash interrupts. What it has sent and saved before that point stays, and the rest does not happen.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Interrupted {
     /// The event: a delivery, a timer or a restart. At a node that has handled nothing but its `init`, a restart stands for that.
     pub event: Box<Event>,
-    /// The first call of [`Context::persist`](crate::Context::persist) that does not happen any more, from 0.
-    pub persist: usize,
+    /// The first effect that does not happen any more.
+    pub before: CrashPoint,
 }
 
 impl Event {
@@ -78,11 +75,11 @@ impl Event {
 
     /// The event as its node sees it, for [`Local::apply`](super::Local::apply).
     pub fn transition(&self) -> Transition<'_> {
-        let Self::Crash { during: Some(Interrupted { event, persist }), .. } = self else {
+        let Self::Crash { during: Some(Interrupted { event, before }), .. } = self else {
             return self.plain_stimulus().into();
         };
         match event.transition() {
-            Transition::Handle(input) => Transition::CrashIn { input, persist: *persist },
+            Transition::Handle(input) => Transition::CrashIn { input, before: *before },
             Transition::Crash | Transition::CrashIn { .. } | Transition::Stutter => Transition::Stutter,
         }
     }
@@ -92,7 +89,7 @@ impl Event {
         match self {
             Self::Crash { during: Some(interrupted), .. } => {
                 let stimulus = interrupted.event.plain_stimulus();
-                handle(Stimulus::Crash(Some(During { stimulus: &stimulus, persist: interrupted.persist })))
+                handle(Stimulus::Crash(Some(During { stimulus: &stimulus, before: interrupted.before })))
             }
             event => handle(event.plain_stimulus()),
         }
@@ -124,24 +121,15 @@ impl fmt::Display for Event {
                 _ => write!(f, "{node}'s timer {:?} fires", timer.timer),
             },
             Self::Crash { node, during: None } => write!(f, "{node} crashes"),
-            Self::Crash { during: Some(Interrupted { event, persist }), .. } => {
+            Self::Crash { during: Some(Interrupted { event, before }), .. } => {
                 match &**event {
                     Self::Restart { node } => write!(f, "{node} starts")?,
                     event => write!(f, "{event}")?,
                 }
-                f.write_str(", and it crashes just before it persists")?;
-                if *persist == 0 { Ok(()) } else { write!(f, " for the {} time", ordinal(persist + 1)) }
+                write!(f, ", and it crashes just before it {before}")
             }
             Self::Restart { node } => write!(f, "{node} restarts"),
         }
-    }
-}
-
-fn ordinal(number: usize) -> String {
-    match number {
-        2 => "second".to_owned(),
-        3 => "third".to_owned(),
-        _ => format!("{number}th"),
     }
 }
 
@@ -153,6 +141,6 @@ impl fmt::Debug for Event {
 
 impl fmt::Debug for Interrupted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Interrupted").field("event", &self.event).field("persist", &self.persist).finish()
+        f.debug_struct("Interrupted").field("event", &self.event).field("before", &self.before).finish()
     }
 }

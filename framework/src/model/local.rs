@@ -9,8 +9,8 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::context::Durable;
 use crate::encoding::EncodeError;
-use crate::model::any_node::{AnyEffect, AnyNode, Effects};
-use crate::model::links::Links;
+use crate::model::any_node::{AnyNode, Effects};
+use crate::model::crash::{CrashPoint, CrashPoints};
 use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::model::transition::{Input, Output, Stimulus, Transition};
 use crate::payload::Payload;
@@ -36,8 +36,6 @@ pub struct Local {
     cancelled: Vec<usize>,
     /// See [`ended`](Self::ended). Not part of its identity.
     ended: u64,
-    /// See [`on`](Self::on). Not part of its identity.
-    has_reliable_links: bool,
 }
 
 /// A message with its receiver, as a handler sent it.
@@ -49,17 +47,10 @@ pub type Sent = (Address, Payload);
 pub struct Applied {
     /// The messages that the node sent, in order.
     pub sent: Vec<Sent>,
-    /// The number of the handler's calls of persist, from the first, to try as [`Transition::CrashIn`]: up to the last one before
-    /// which something was sent or saved. It is 0 for a handler that saves once, before it sends.
+    /// One more than the greatest [number](CrashPoints::point) of a point at which a crash can interrupt the handler; 0 if it has none.
     pub crash_points: usize,
     /// Whether a [`Transition::CrashIn`] has happened.
     pub is_interrupted: bool,
-    /// The number of messages that were sent before the last write. A crash between two later sends leaves the node as one after the
-    /// step does, and only keeps the remaining messages from being sent. Invariants cannot tell that from a delay, but liveness can.
-    pub sent_before_write: usize,
-    /// For each later call of persist that changes nothing and precedes a send, the number of messages that were sent before it. On links
-    /// that may lose messages it is not a crash point, for the same reason.
-    pub sent_before_idle_writes: Vec<usize>,
     /// The values of the timers that the handler cancelled or reset, whether or not they were pending.
     pub cancelled: Vec<Payload>,
 }
@@ -120,15 +111,7 @@ impl Local {
             choosing: None,
             cancelled: Vec::new(),
             ended: 0,
-            has_reliable_links: false,
         }
-    }
-
-    /// The same node on these links. If they lose nothing, a crash before a call of persist that changes nothing also makes a
-    /// difference, since it prevents the next send.
-    #[must_use]
-    pub fn on(self, links: Links) -> Self {
-        Self { has_reliable_links: !links.may_lose(), ..self }
     }
 
     /// A node that is down: [`Stimulus::Restart`] starts it.
@@ -162,7 +145,6 @@ impl Local {
             choosing: None,
             cancelled: Vec::new(),
             ended: 0,
-            has_reliable_links: self.has_reliable_links,
         }
     }
 
@@ -212,23 +194,14 @@ impl Local {
         }
     }
 
-    /// Whether the node can crash between handlers now.
-    ///
-    /// A handler that waits for a choice has had no effect yet, so a crash there equals one before its event. Only its message has
-    /// already left the link, and would be lost.
-    pub fn may_crash(&self, links: Links) -> bool {
-        self.up && (links.may_lose() || !matches!(self.suspended(), Some(Stimulus::Message { .. })))
-    }
-
     /// Takes one step in place.
     ///
     /// As in a deployment, messages to other nodes and the durable state are decoded from their bytes, so they lose the fields that
     /// serde skips. A timer that fires is removed, so a handler that sets an equal timer again moves it to the end. A node that is down
     /// handles only a restart, and one that is up ignores restarts.
     ///
-    /// A crash in a handler happens only where it makes a difference: something was sent or saved before that call of persist, and the
-    /// call would change what is saved, or precedes a send [on reliable links](Self::on). Otherwise nothing happens. A crash in the start of
-    /// a node that is up replaces its `init`, so it must be the node's first step.
+    /// If a handler does not have the point of a crash, nothing happens. A crash in the start of a node that is up replaces its `init`, so
+    /// it must be the node's first step.
     ///
     /// # Errors
     ///
@@ -238,12 +211,26 @@ impl Local {
     ///
     /// Panics when the handler does.
     pub fn apply(&mut self, address: Address, transition: Transition<'_>) -> Result<Applied, EncodeError> {
-        let applied = self.apply_lazily(address, transition)?;
+        self.apply_among(address, transition, CrashPoints::All)
+    }
+
+    /// As [`apply`](Self::apply), if handlers have only these crash points.
+    ///
+    /// # Errors
+    ///
+    /// As [`apply`](Self::apply).
+    pub fn apply_among(
+        &mut self,
+        address: Address,
+        transition: Transition<'_>,
+        points: CrashPoints,
+    ) -> Result<Applied, EncodeError> {
+        let applied = self.apply_lazily(address, transition, points)?;
         self.read_back()?;
         Ok(applied)
     }
 
-    /// As [`apply`](Self::apply), but the durable state is decoded only by a crash. That suits a single run, in which a long log is
+    /// As [`apply_among`](Self::apply_among), but the durable state is decoded only by a crash. That suits a single run, in which a long log is
     /// persisted by almost every handler. Until then, [`encode`](Self::encode) may confuse durable states that cannot be decoded.
     ///
     /// # Errors
@@ -253,19 +240,20 @@ impl Local {
         &mut self,
         address: Address,
         transition: Transition<'_>,
+        points: CrashPoints,
     ) -> Result<Applied, EncodeError> {
         self.cancelled.clear();
         self.ended = 0;
         match transition {
-            Transition::Handle(input) => self.run_until(address, input, None),
+            Transition::Handle(input) => self.run_until(address, input, points, None),
             Transition::Crash if self.up => self.crash().map(|()| Applied::default()),
             Transition::Crash | Transition::Stutter => Ok(Applied::default()),
-            Transition::CrashIn { input, persist } => {
+            Transition::CrashIn { input, before } => {
                 let (mut handled, input) = match input {
                     Input::Init | Input::Restart if self.up => (self.unstarted(), Input::Init),
                     _ => (self.clone(), input),
                 };
-                let applied = handled.run_until(address, input, Some(persist))?;
+                let applied = handled.run_until(address, input, points, Some(before))?;
                 if !applied.is_interrupted {
                     return Ok(Applied::default());
                 }
@@ -280,6 +268,20 @@ impl Local {
         }
     }
 
+    /// Whether both are equal, apart from the order of their timers.
+    #[doc(hidden)]
+    pub fn is_same_up_to_timer_order(&self, other: &Self) -> bool {
+        let (own, others) = (self.timers.as_slice(), other.timers.as_slice());
+        let count =
+            |timers: &[PendingTimer], timer: &PendingTimer| timers.iter().filter(|it| *it == timer).count();
+        if own.len() != others.len() || own.iter().any(|timer| count(own, timer) != count(others, timer)) {
+            return false;
+        }
+
+        let reordered = Self { timers: other.timers.clone(), ..self.clone() };
+        reordered.encode().is_ok_and(|bytes| other.encode() == Ok(bytes))
+    }
+
     /// The node before its `init`.
     #[must_use]
     pub fn unstarted(&self) -> Self {
@@ -292,23 +294,41 @@ impl Local {
         Ok(())
     }
 
-    /// Runs a handler and applies its effects, up to the call of persist numbered `stop`.
+    /// Runs a handler and applies its effects, up to `stop` if that is one of its crash points.
     fn run_until(
         &mut self,
         address: Address,
         input: Input<'_>,
-        stop: Option<usize>,
+        points: CrashPoints,
+        stop: Option<CrashPoint>,
     ) -> Result<Applied, EncodeError> {
-        let mut effects = self.run(address, input)?.into_iter();
+        let effects = self.run(address, input)?;
         let mut applied = Applied::default();
-        let (mut persists, mut saved, mut old_timers) = (0, false, self.timers.timers().len());
-        while let Some(effect) = effects.next() {
+        let mut old_timers = self.timers.timers().len();
+        let mut persists = 0;
+        let mut has_saved = false;
+
+        let crashes_at = |point: CrashPoint, applied: &mut Applied| {
+            let Some(number) = points.number(point) else { return false };
+            applied.is_interrupted = stop == Some(point);
+            applied.crash_points =
+                if applied.is_interrupted { 0 } else { applied.crash_points.max(number + 1) };
+            applied.is_interrupted
+        };
+
+        for effect in effects {
             match effect.into() {
-                Output::Send(to, message) if to == address => {
-                    message.encoded()?;
+                Output::Send(to, mut message) => {
+                    if crashes_at(CrashPoint::Send(applied.sent.len()), &mut applied) {
+                        return Ok(applied);
+                    }
+                    if to == address {
+                        message.encoded()?;
+                    } else {
+                        message = message.through_bytes()?;
+                    }
                     applied.sent.push((to, message));
                 }
-                Output::Send(to, message) => applied.sent.push((to, message.through_bytes()?)),
                 Output::SetTimer(timer) => self.timers.set(timer),
                 Output::CancelTimer(value) => {
                     self.cancel_timer(&value, &mut old_timers);
@@ -317,22 +337,17 @@ impl Local {
                 Output::Persist(durable) => {
                     durable.encoded()?;
                     let changes = !self.has_saved(&durable)?;
-                    let matters = changes || sends_first(effects.as_slice());
-                    let is_between = matters && (saved || !applied.sent.is_empty());
-                    let is_crash_point = is_between && (changes || self.has_reliable_links);
-                    if stop == Some(persists) {
-                        return Ok(Applied { crash_points: 0, is_interrupted: is_crash_point, ..applied });
+                    // No state precedes `init`, so no crash before it can stand in for one before its first write.
+                    let has_begun = has_saved || !applied.sent.is_empty() || input == Input::Init;
+                    let is_point = points == CrashPoints::All || changes && has_begun;
+                    if is_point && crashes_at(CrashPoint::Persist(persists), &mut applied) {
+                        return Ok(applied);
                     }
+
                     persists += 1;
-                    if is_crash_point {
-                        applied.crash_points = persists;
-                    } else if is_between {
-                        applied.sent_before_idle_writes.push(applied.sent.len());
-                    }
                     if changes {
-                        (saved, self.durable) = (true, Some(durable));
-                        applied.sent_before_write = applied.sent.len();
-                        applied.sent_before_idle_writes.clear();
+                        has_saved = true;
+                        self.durable = Some(durable);
                     }
                 }
             }
@@ -357,19 +372,6 @@ impl Local {
     /// As [`apply`](Self::apply).
     pub fn handle(&mut self, address: Address, stimulus: Stimulus<'_>) -> Result<Vec<Sent>, EncodeError> {
         self.apply(address, stimulus.into()).map(|applied| applied.sent)
-    }
-
-    /// As [`handle`](Self::handle); also returns the [crash points](Applied::crash_points).
-    ///
-    /// # Errors
-    ///
-    /// As [`apply`](Self::apply).
-    pub fn handle_and_count(
-        &mut self,
-        address: Address,
-        stimulus: Stimulus<'_>,
-    ) -> Result<(Vec<Sent>, usize), EncodeError> {
-        self.apply(address, stimulus.into()).map(|applied| (applied.sent, applied.crash_points))
     }
 
     /// As [`handle`](Self::handle), for a deployment: the state that the node persists is neither encoded nor compared with
@@ -498,12 +500,6 @@ impl Local {
         self.up = false;
         self.read_back()
     }
-}
-
-/// Whether some effects send a message before they persist anything.
-fn sends_first(effects: &[AnyEffect]) -> bool {
-    let first = effects.iter().find(|effect| !matches!(effect, AnyEffect::SetTimer { .. }));
-    matches!(first, Some(AnyEffect::Send { .. }))
 }
 
 impl fmt::Debug for Local {

@@ -15,6 +15,7 @@
 pub(crate) mod action;
 pub(crate) mod any_node;
 mod clocks;
+mod crash;
 mod delivery;
 mod enabled;
 pub(crate) mod erased;
@@ -32,6 +33,7 @@ mod with_actions;
 pub use action::Action;
 pub use any_node::{AnyEffect, AnyNode, Effects};
 pub use clocks::Drift;
+pub use crash::{CrashPoint, CrashPoints};
 pub use delivery::Delivery;
 pub use enabled::{Environment, enabled};
 pub use event::{Envelope, Event, Interrupted};

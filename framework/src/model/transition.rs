@@ -6,6 +6,7 @@
 use crate::address::Address;
 use crate::context::Durable;
 use crate::model::any_node::AnyEffect;
+use crate::model::crash::CrashPoint;
 use crate::model::timers::PendingTimer;
 use crate::payload::Payload;
 use crate::timer::Kind;
@@ -67,12 +68,12 @@ pub enum Transition<'a> {
     Handle(Input<'a>),
     /// The node crashes between two handlers.
     Crash,
-    /// A handler runs up to a call of [`Context::persist`](crate::Context::persist), and the node crashes there.
+    /// A handler runs up to one of its effects, and the node crashes there.
     CrashIn {
         /// The handler's input.
         input: Input<'a>,
-        /// The first call that does not happen any more, from 0.
-        persist: usize,
+        /// The first effect that does not happen any more.
+        before: CrashPoint,
     },
     /// Nothing happens. This is the meaning of a crash that interrupts a crash, which the exhaustive enums can express.
     Stutter,
@@ -113,8 +114,8 @@ pub enum Stimulus<'a> {
 pub struct During<'a> {
     /// The event that is handled: anything but a crash.
     pub stimulus: &'a Stimulus<'a>,
-    /// The first call of [`Context::persist`](crate::Context::persist) that does not happen any more, from 0.
-    pub persist: usize,
+    /// The first effect that does not happen any more.
+    pub before: CrashPoint,
 }
 
 impl<'a> From<Stimulus<'a>> for Transition<'a> {
@@ -125,8 +126,8 @@ impl<'a> From<Stimulus<'a>> for Transition<'a> {
             Stimulus::Message { from, message } => Self::Handle(Input::Message { from, message }),
             Stimulus::Timer(entry) => Self::Handle(entry.into()),
             Stimulus::Crash(None) => Self::Crash,
-            Stimulus::Crash(Some(During { stimulus, persist })) => match Self::from(*stimulus) {
-                Self::Handle(input) => Self::CrashIn { input, persist },
+            Stimulus::Crash(Some(During { stimulus, before })) => match Self::from(*stimulus) {
+                Self::Handle(input) => Self::CrashIn { input, before },
                 Self::Crash | Self::CrashIn { .. } | Self::Stutter => Self::Stutter,
             },
         }

@@ -78,6 +78,9 @@ impl AnyNode for WithActions {
     fn set_pace(&mut self, pace: Pace) {
         self.node.set_pace(pace);
     }
+    fn harmless_fields(&self) -> &'static [&'static str] {
+        self.node.harmless_fields()
+    }
     fn may_choose(&self) -> bool {
         self.node.may_choose()
     }

@@ -1,9 +1,10 @@
 //! The questions that a property has asked. A question about a wrong type has an empty answer, so only this record shows the mistake.
 
 use std::any::TypeId;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{PoisonError, RwLock};
 
+use crate::address::Address;
 use crate::encoding::short_type_name;
 use crate::model::AnyNode;
 use crate::testing::workload::NextCommand;
@@ -78,6 +79,10 @@ impl Question {
 pub(crate) struct Asked {
     questions: RwLock<Vec<Question>>,
     messages: AtomicBool,
+    /// The addresses that it has asked for a type of node which they do not have.
+    misplaced: RwLock<Vec<(Address, Type)>>,
+    /// The nodes that it has read, as bits.
+    read: AtomicU64,
 }
 
 impl Asked {
@@ -85,6 +90,38 @@ impl Asked {
         if !self.questions.read().unwrap_or_else(PoisonError::into_inner).contains(&question) {
             self.questions.write().unwrap_or_else(PoisonError::into_inner).push(question);
         }
+    }
+
+    pub(crate) fn note_reads(&self, nodes: u64) {
+        if nodes & !self.read.load(Ordering::Relaxed) != 0 {
+            self.read.fetch_or(nodes, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn note_misplaced(&self, question: (Address, Type)) {
+        if !self.misplaced.read().unwrap_or_else(PoisonError::into_inner).contains(&question) {
+            self.misplaced.write().unwrap_or_else(PoisonError::into_inner).push(question);
+        }
+    }
+
+    /// Whether it has read one of these nodes that has a type. Nodes without a bit count as read.
+    pub(crate) fn has_found<'a>(&self, asked: Type, nodes: impl Iterator<Item = &'a dyn AnyNode>) -> bool {
+        let read = self.read.load(Ordering::Relaxed);
+        let is_read = |i: usize| i >= 64 || read >> i & 1 == 1;
+        nodes.enumerate().any(|(i, node)| is_read(i) && Question::Node(asked).fits(node))
+    }
+
+    /// Describes the types that some of these nodes have, and that it has sought only at other addresses.
+    fn misplacements(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
+        let mut all = self.misplaced.read().unwrap_or_else(PoisonError::into_inner).clone();
+        all.retain(|(_, asked)| {
+            Question::Node(*asked).fits_any(nodes) && !self.has_found(*asked, nodes.iter().copied())
+        });
+
+        let describe = |(address, asked): (Address, Type)| {
+            format!("a node of type `{}` at `{address}`, which has another type", (asked.name)())
+        };
+        all.into_iter().map(describe).collect()
     }
 
     /// Notes that it has looked at messages that need not have arrived.
@@ -103,14 +140,15 @@ impl Asked {
         self.questions.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Whether one of them is about a type that none of these nodes has.
+    /// Whether one of them is about a type that none of these nodes has, or that it has sought only where it is not.
     pub(crate) fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         self.questions().iter().any(|question| !question.fits_any(nodes))
+            || !self.misplacements(nodes).is_empty()
     }
 
     /// Describes those questions.
     pub(crate) fn mismatches(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
         let unfit = self.questions().into_iter().filter(|question| !question.fits_any(nodes));
-        unfit.map(|question| question.mismatch(nodes)).collect()
+        unfit.map(|question| question.mismatch(nodes)).chain(self.misplacements(nodes)).collect()
     }
 }

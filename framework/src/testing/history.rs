@@ -95,8 +95,6 @@ pub struct Observed<'a> {
     before: &'a Local,
     event: &'a Event,
     after: &'a Local,
-    /// The number of the handler's sends that happen.
-    sends: usize,
     asked: &'a Asked,
 }
 
@@ -140,12 +138,8 @@ impl<'a> Observed<'a> {
     /// The messages that the handler sent, with their receivers. This runs the handler again.
     pub fn sent<M: Data>(&self) -> Vec<(Address, M)> {
         self.asked.note(Question::Message(Type::of::<M>()));
-        self.asked.note_messages();
         let sent = self.before.clone().apply(self.node(), self.event.transition()).unwrap_or_default().sent;
-        sent.into_iter()
-            .take(self.sends)
-            .filter_map(|(to, message)| Some((to, message.get::<M>()?.clone())))
-            .collect()
+        sent.into_iter().filter_map(|(to, message)| Some((to, message.get::<M>()?.clone()))).collect()
     }
 
     /// Whether the node crashed, between handlers or in this one.
@@ -175,16 +169,6 @@ pub trait AnyHistory: Send + Sync {
     fn initial(&self) -> Result<Vec<u8>, String>;
     /// The value after a step of a node.
     fn step(&self, value: &[u8], step: (&Local, &Event, &Local)) -> Result<Vec<u8>, String>;
-    /// The same if a crash prevents all but the handler's first `sends` messages.
-    fn step_sending(
-        &self,
-        value: &[u8],
-        step: (&Local, &Event, &Local),
-        sends: usize,
-    ) -> Result<Vec<u8>, String> {
-        let _ = sends;
-        self.step(value, step)
-    }
     /// The outcome of the invariant.
     fn check(&self, value: &[u8], view: &View<'_>) -> Result<Outcome, String>;
     /// A number that all uses of one variable share.
@@ -203,10 +187,6 @@ pub trait AnyHistory: Send + Sync {
     }
     /// Whether the invariant has read the messages of a view.
     fn has_seen_messages(&self) -> bool {
-        false
-    }
-    /// Whether the fold has read the messages that a step sent.
-    fn has_seen_sends(&self) -> bool {
         false
     }
 }
@@ -229,25 +209,17 @@ impl<H: Data> AnyHistory for Checked<H> {
         bytes_of(&self.variable.initial)
     }
 
-    fn step(&self, value: &[u8], step: (&Local, &Event, &Local)) -> Result<Vec<u8>, String> {
-        self.step_sending(value, step, usize::MAX)
-    }
-
-    fn step_sending(
+    fn step(
         &self,
         value: &[u8],
         (before, event, after): (&Local, &Event, &Local),
-        sends: usize,
     ) -> Result<Vec<u8>, String> {
         let is_init = after.up && matches!(before.suspended(), Some(Stimulus::Init));
         if after.is_choosing() || is_init {
             return Ok(value.to_vec());
         }
         let mut value = decode(value).map_err(|error| error.to_string())?;
-        (self.variable.fold)(
-            &mut value,
-            &Observed { before, event, after, sends, asked: &self.variable.asked },
-        );
+        (self.variable.fold)(&mut value, &Observed { before, event, after, asked: &self.variable.asked });
         bytes_of(&value)
     }
 
@@ -278,10 +250,6 @@ impl<H: Data> AnyHistory for Checked<H> {
 
     fn has_seen_messages(&self) -> bool {
         self.unanswered.has_seen_messages()
-    }
-
-    fn has_seen_sends(&self) -> bool {
-        self.variable.asked.has_seen_messages()
     }
 }
 

@@ -216,7 +216,7 @@ pub trait Lab: Send + Sync {
         None
     }
 
-    /// Whether searches fail if serde skips a field or a property applies to nothing, as with `--strict`.
+    /// Whether searches also fail on a warning that they were weaker than asked, as with `--strict`.
     fn is_strict(&self) -> bool {
         false
     }

@@ -190,6 +190,8 @@ pub struct View<'a> {
     read: Cell<ReadSet>,
     /// The last question about a type that no node has.
     unanswered: Cell<Option<Question>>,
+    /// The last address that was asked for a type of node which it does not have.
+    misplaced: Cell<Option<(Address, Type)>>,
     /// The nodes that were asked for something that a crash takes away, and those of which it was asked whether they are up.
     volatile: Cell<u64>,
     asked_up: Cell<u64>,
@@ -201,8 +203,8 @@ impl<'a> View<'a> {
     /// A view of a system.
     #[inline]
     pub fn new(source: &'a dyn Source) -> Self {
-        let (read, unanswered, volatile, asked_up, message_reads) = Default::default();
-        Self { source, read, unanswered, volatile, asked_up, message_reads }
+        let (read, unanswered, misplaced, volatile, asked_up, message_reads) = Default::default();
+        Self { source, read, unanswered, misplaced, volatile, asked_up, message_reads }
     }
 
     /// Evaluates a property. Also returns those of `nodes` that it skips: they are down, and it has looked at their fields, results or
@@ -221,7 +223,15 @@ impl<'a> View<'a> {
     #[inline]
     pub(crate) fn watching<R>(&self, unanswered: &Asked, evaluate: impl FnOnce() -> R) -> R {
         let (earlier, message_reads) = (self.unanswered.take(), self.message_reads.get());
+        let earlier_misplaced = self.misplaced.take();
         let result = evaluate();
+
+        unanswered.note_reads(self.read.get().nodes);
+        match self.misplaced.get() {
+            Some(question) => self.note_misplaced(unanswered, question),
+            None => self.misplaced.set(earlier_misplaced),
+        }
+
         if self.message_reads.get() != message_reads {
             unanswered.note_messages();
         }
@@ -230,6 +240,13 @@ impl<'a> View<'a> {
             None => self.unanswered.set(earlier),
         }
         result
+    }
+
+    /// A property that tries each address for a type is not mistaken, and has found one.
+    fn note_misplaced(&self, asked: &Asked, question: (Address, Type)) {
+        if !asked.has_found(question.1, (0..self.source.len()).map(|i| self.source.node(i))) {
+            asked.note_misplaced(question);
+        }
     }
 
     pub(crate) fn ask(&self, question: Question) {
@@ -311,7 +328,12 @@ impl<'a> View<'a> {
     /// The node at `address`, if it is an `N` and up: a node that is down has no fields. Of a client worker it is the
     /// client.
     pub fn node<N: Data>(&self, address: Address) -> Option<&'a N> {
-        self.typed(self.index(address)?)
+        let i = self.index(address)?;
+        let node = self.typed(i);
+        if node.is_none() && !Question::Node(Type::of::<N>()).fits(self.source.node(i)) {
+            self.misplaced.set(Some((address, Type::of::<N>())));
+        }
+        node
     }
 
     /// All nodes that are an `N` and up, with their addresses.

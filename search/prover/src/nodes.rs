@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use ahash::AHashMap;
 use framework::Address;
+use framework::model::CrashPoints;
 use framework::testing::{Event, Local, Stimulus, guard};
 
 use crate::events::{Mail, NOTHING};
@@ -151,7 +152,9 @@ impl Nodes {
         let restart = Event::Restart { node: address };
         let is_beyond = || {
             let mut local = local.clone();
-            let is_atomic = local.apply(address, restart.transition()).is_ok_and(|it| it.crash_points == 0);
+            let is_atomic = local
+                .apply_among(address, restart.transition(), CrashPoints::BeyondLoss)
+                .is_ok_and(|it| it.crash_points == 0);
             is_atomic && self.standing(&local).round > self.max_round
         };
         guard::catch(is_beyond).unwrap_or(false)

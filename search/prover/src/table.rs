@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use ahash::{AHashMap, AHashSet};
 use fixedbitset::FixedBitSet;
-use framework::model::{Input, Transition};
-use framework::testing::{Envelope, Event, Interrupted, Links, Local, Parts, View, guard, ignored_fields};
+use framework::model::{CrashPoint, CrashPoints, Input, Transition};
+use framework::testing::{Envelope, Event, Interrupted, Links, Parts, View, guard, ignored_fields};
 use search::{State, TrialEffect as Effect, TrialSubject as Subject};
 
 use crate::events::{EventId, Events, Mail, NOTHING};
@@ -104,7 +104,7 @@ impl<'a> Table<'a> {
             self.nodes.add_initial(local).ok_or_else(|| suspect(UNREADABLE.to_owned()))?;
             require(local.up, "nodes that start later")?;
             require(local.actions().is_empty(), "actions")?;
-            require(!self.may_crash_in_init(node, local), "a crash inside `init`")?;
+            require(self.crash_in_init(node) != Some(InitCrash::Other), "a crash inside `init`")?;
         }
 
         require((0..system.len()).any(|node| !self.nodes.is_client(node)), "a system without servers")?;
@@ -124,9 +124,24 @@ impl<'a> Table<'a> {
         self.problem.has_crashes && self.nodes[node as StateId].local.node.as_worker().is_none()
     }
 
-    fn may_crash_in_init(&self, node: usize, local: &Local) -> bool {
-        let init = || local.unstarted().apply(self.nodes.addresses[node], Transition::Handle(Input::Init));
-        self.may_crash(node) && !matches!(guard::catch(init), Ok(Ok(applied)) if applied.crash_points == 0)
+    /// Returns the way in which a node can crash inside its `init`, if that differs from a crash after it.
+    fn crash_in_init(&self, node: usize) -> Option<InitCrash> {
+        let local = &self.nodes[node as StateId].local;
+        let apply = |transition| {
+            let init = || {
+                local.unstarted().apply_among(self.nodes.addresses[node], transition, CrashPoints::BeyondLoss)
+            };
+            guard::catch(init).ok()?.ok()
+        };
+        let first = Transition::CrashIn { input: Input::Init, before: CrashPoint::Persist(0) };
+
+        match self.may_crash(node).then(|| apply(Transition::Handle(Input::Init)))? {
+            Some(init) if init.crash_points == 0 => None,
+            Some(init) if init.crash_points == 1 && apply(first).is_some_and(|it| it.sent.is_empty()) => {
+                Some(InitCrash::BeforeAnyEffect)
+            }
+            _ => Some(InitCrash::Other),
+        }
     }
 
     /// Counts work, and now and then asks the caller whether to continue.
@@ -148,6 +163,7 @@ impl<'a> Table<'a> {
 
     /// Returns the events of a state that need no message.
     pub(crate) fn own_events(&mut self, state: StateId) -> Vec<EventId> {
+        let is_initial = state as usize == self.nodes[state].node;
         let state = &self.nodes[state];
         let node = self.nodes.addresses[state.node];
 
@@ -157,6 +173,13 @@ impl<'a> Table<'a> {
             events.push(Event::Restart { node });
         } else if self.may_crash(state.node) {
             events.push(Event::Crash { node, during: None });
+        }
+
+        // As a step from the initial state, it leaves the messages of `init` in the network. That only enlarges the superset.
+        if is_initial && self.crash_in_init(state.node).is_some() {
+            let during =
+                Interrupted { event: Box::new(Event::Restart { node }), before: CrashPoint::Persist(0) };
+            events.push(Event::Crash { node, during: Some(during) });
         }
         events.into_iter().map(|event| self.events.add(event)).collect()
     }
@@ -179,7 +202,7 @@ impl<'a> Table<'a> {
             None => event,
             Some(persist) => Event::Crash {
                 node: event.node(),
-                during: Some(Interrupted { event: Box::new(event), persist }),
+                during: Some(Interrupted { event: Box::new(event), before: CrashPoint::Persist(persist) }),
             },
         }
     }
@@ -215,6 +238,7 @@ impl<'a> Table<'a> {
             address: self.nodes.addresses[state.node],
             local: Arc::clone(&state.local),
             bytes: Arc::clone(&state.bytes),
+            crash_points: CrashPoints::BeyondLoss,
         };
 
         // The second run also checks that the state can be copied through its bytes.
@@ -376,6 +400,14 @@ impl<'a> Table<'a> {
         self.checked.insert(step, deferred);
         Ok(deferred)
     }
+}
+
+/// The crashes inside an `init`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InitCrash {
+    /// The only one comes before it has sent or saved anything.
+    BeforeAnyEffect,
+    Other,
 }
 
 fn require(condition: bool, otherwise: &str) -> Result<(), Stop> {

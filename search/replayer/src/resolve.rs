@@ -50,8 +50,8 @@ impl<'a> Resolver<'a> {
             }
             Happening::Crash { node, during: Some(interrupted) } => {
                 let event = Box::new(self.event(&interrupted.event, state)?);
-                let persist = usize::try_from(interrupted.persist).unwrap_or(usize::MAX);
-                Ok(Event::Crash { node: address(node)?, during: Some(Interrupted { event, persist }) })
+                let before = interrupted.before.into();
+                Ok(Event::Crash { node: address(node)?, during: Some(Interrupted { event, before }) })
             }
             Happening::Restart { node } => Ok(Event::Restart { node: address(node)? }),
         }

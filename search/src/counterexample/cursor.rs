@@ -77,7 +77,7 @@ impl PathCursor {
 
     /// Takes a step, and checks it.
     pub fn step(&mut self, event: &Event) -> StepOutcome {
-        match self.state.step_seeking(event, &self.settings.delivery, self.settings.stuck.is_some()) {
+        match self.state.step(event, &self.settings.delivery) {
             Ok(after) => {
                 self.advance(event, after);
                 self.check()

@@ -109,11 +109,24 @@ const CHOICES_MAX: usize = 32;
 /// Returns whether no message, timer or fair action changes a state. A handler that chooses counts as a whole, and an
 /// event that waits for an overdue lease to expire counts too.
 pub(crate) fn is_idle(state: &State, delivery: &Delivery) -> bool {
-    is_idle_without(state, delivery, &[])
+    is_idle_without(state, delivery, &[], TimerOrder::Counts)
+}
+
+/// Whether a step that only reorders the timers of its node is a change. Periodic timers do that forever, but another order may also
+/// let a timer fire that does more. So only a search that follows such steps may ignore them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TimerOrder {
+    Counts,
+    IsIgnored,
 }
 
 /// Returns the same if some events do not count.
-pub(crate) fn is_idle_without(state: &State, delivery: &Delivery, ignored: &[Event]) -> bool {
+pub(crate) fn is_idle_without(
+    state: &State,
+    delivery: &Delivery,
+    ignored: &[Event],
+    order: TimerOrder,
+) -> bool {
     let state = &state.untimed();
     let is_optional = |event: &Event| {
         let Event::Fire { node, timer } = event else { return false };
@@ -122,11 +135,29 @@ pub(crate) fn is_idle_without(state: &State, delivery: &Delivery, ignored: &[Eve
     };
     let mut events = state.events(delivery);
     events.retain(|event| !ignored.contains(event));
-    events.iter().all(|event| is_optional(event) || leads_back(state, (state, event), delivery, CHOICES_MAX))
+
+    let is_origin = |next: &State| {
+        next.is_same_state(state) || order == TimerOrder::IsIgnored && is_reordering(state, next)
+    };
+    events
+        .iter()
+        .all(|event| is_optional(event) || leads_back(&is_origin, (state, event), delivery, CHOICES_MAX))
 }
 
-/// Returns whether a step, with all choices that complete its handler, ends in `origin`.
-fn leads_back(origin: &State, (state, event): (&State, &Event), delivery: &Delivery, choices: usize) -> bool {
+/// Returns whether two states differ only in the order of timers.
+fn is_reordering(a: &State, b: &State) -> bool {
+    let mut reordered = b.clone();
+    reordered.locals.clone_from(&a.locals);
+    reordered.is_same_state(a) && a.locals.iter().zip(&b.locals).all(|(a, b)| a.is_same_up_to_timer_order(b))
+}
+
+/// Returns whether a step, with all choices that complete its handler, ends where it began.
+fn leads_back(
+    is_origin: &dyn Fn(&State) -> bool,
+    (state, event): (&State, &Event),
+    delivery: &Delivery,
+    choices: usize,
+) -> bool {
     match state.step(event, delivery) {
         Ok(next) => {
             let mut options = next.events(delivery);
@@ -134,10 +165,10 @@ fn leads_back(origin: &State, (state, event): (&State, &Event), delivery: &Deliv
                 option.node() == event.node() && matches!(option.transition().input(), Some(Input::Choice(_)))
             });
             if options.is_empty() {
-                return next.is_same_state(origin);
+                return is_origin(&next);
             }
             choices > 0
-                && options.iter().all(|option| leads_back(origin, (&next, option), delivery, choices - 1))
+                && options.iter().all(|option| leads_back(is_origin, (&next, option), delivery, choices - 1))
         }
         // An event that turns out to be impossible changes nothing; a handler at fault is another finding.
         Err(error) => !matches!(

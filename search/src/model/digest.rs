@@ -4,6 +4,7 @@
 use std::fmt;
 
 use framework::Address;
+use framework::model::CrashPoint;
 use framework::testing::Stimulus;
 use supervisor::Activity;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -25,7 +26,11 @@ pub(crate) fn of_input(local: u64, stimulus: Stimulus<'_>) -> u64 {
         Stimulus::Restart => xxh3_64_with_seed(b"restart", local),
         Stimulus::Crash(None) => xxh3_64_with_seed(b"crash", local),
         Stimulus::Crash(Some(during)) => {
-            xxh3_64_with_seed(&during.persist.to_le_bytes(), of_input(local, *during.stimulus))
+            let point = match during.before {
+                CrashPoint::Persist(number) => number,
+                CrashPoint::Send(number) => !number,
+            };
+            xxh3_64_with_seed(&point.to_le_bytes(), of_input(local, *during.stimulus))
         }
         Stimulus::Message { from, message } => {
             let from = xxh3_64_with_seed(from.to_string().as_bytes(), 1);

@@ -85,7 +85,7 @@ impl Faults {
     }
 
     /// Returns the nodes that are explicitly allowed to crash.
-    pub(crate) fn chosen(&self) -> impl Iterator<Item = Address> {
+    pub fn chosen(&self) -> impl Iterator<Item = Address> {
         self.nodes.iter().filter(|(_, may_crash)| **may_crash).map(|(address, _)| *address)
     }
 

@@ -9,6 +9,7 @@ use supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
 use crate::model::unserialized::undecodable_node;
+use framework::model::CrashPoints;
 use framework::testing::guard::{self, Panic, UNREPEATABLE, UNSUPPORTED};
 
 /// The effect of an event on a node.
@@ -22,10 +23,8 @@ pub enum Effect {
         local: Option<(Arc<Local>, Arc<[u8]>)>,
         /// The messages that were sent, in order.
         sent: Vec<(Address, Payload)>,
-        /// The number of calls of persist, from the first, before which a crash has to be considered.
+        /// See [`Applied::crash_points`](framework::model::Applied::crash_points).
         interruptions: usize,
-        /// Whether it has [idle writes](framework::model::Applied::sent_before_idle_writes).
-        writes_idly: bool,
     },
     /// The handler panicked.
     Panicked(String),
@@ -74,6 +73,8 @@ pub struct Subject {
     pub local: Arc<Local>,
     /// The bytes of that state.
     pub bytes: Arc<[u8]>,
+    /// The points at which its handlers can crash.
+    pub crash_points: CrashPoints,
 }
 
 /// The outcome of one run of a handler. The trials of one node reuse it, since moving it takes longer than a small handler.
@@ -84,7 +85,7 @@ struct Run {
     bytes: Vec<u8>,
     sent: Vec<(Address, Payload)>,
     interruptions: usize,
-    writes_idly: bool,
+    is_interrupted: bool,
 }
 
 impl Run {
@@ -108,9 +109,10 @@ impl Subject {
                 Some(local) => local,
                 none => none.insert(copy()?),
             };
-            let applied = local.apply(self.address, event.transition()).map_err(text)?;
-            (run.interruptions, run.writes_idly) =
-                (applied.crash_points, !applied.sent_before_idle_writes.is_empty());
+            let applied =
+                local.apply_among(self.address, event.transition(), self.crash_points).map_err(text)?;
+            run.interruptions = applied.crash_points;
+            run.is_interrupted = applied.is_interrupted;
             run.sent = applied.sent;
             run.bytes.clear();
             local.encode_into(&mut run.bytes).map_err(text)
@@ -282,13 +284,13 @@ impl Subject {
         // A handler that saves two values and ends with the one saved before can be interrupted in between.
         let is_idle =
             first.sent.is_empty() && first.interruptions == 0 && first.local().cancelled().is_empty();
-        if is_idle && !is_changed {
+        // A crash at the very start of `recover` changes no node, but uses up a restart.
+        if is_idle && !is_changed && !first.is_interrupted {
             return Effect::None;
         }
         let local =
             first.local.take_if(|_| is_changed).map(|local| (Arc::new(local), first.bytes[..].into()));
-        let Run { interruptions, writes_idly, .. } = *first;
-        Effect::Change { local, sent: std::mem::take(&mut first.sent), interruptions, writes_idly }
+        Effect::Change { local, sent: std::mem::take(&mut first.sent), interruptions: first.interruptions }
     }
 
     /// Returns a copy of the node made from its bytes, or the problem with it.

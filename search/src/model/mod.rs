@@ -9,6 +9,7 @@ pub(crate) mod fields;
 pub(crate) mod handler;
 pub(crate) mod ignored;
 pub(crate) mod observe;
+pub(crate) mod persisting;
 pub(crate) mod pool;
 pub(crate) mod state;
 pub(crate) mod unserialized;

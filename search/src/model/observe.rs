@@ -10,7 +10,7 @@ use std::borrow::Cow;
 
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
-use framework::model::{Applied, Input, Transition};
+use framework::model::{Applied, CrashPoints, Input, Transition};
 use framework::order;
 use framework::testing::{
     AnyHistory, AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard,
@@ -116,7 +116,7 @@ pub(crate) fn step(
     (before, event, after): (&Local, &Event, &Local),
 ) -> Result<Option<MonitorStep>, String> {
     if let Some(history) = monitor.history() {
-        let residual = fold(history, residual, (before, event, after), usize::MAX)?;
+        let residual = fold(history, residual, (before, event, after))?;
         return Ok(Some(MonitorStep { residual, outcome: Outcome::holds() }));
     }
     let workers = before.node.as_worker().zip(after.node.as_worker());
@@ -159,14 +159,13 @@ pub(crate) fn step(
     judged.unwrap_or_else(|panic| Err(panic.text))
 }
 
-/// Returns the residual of a history variable after a step, of whose messages at most `sends` are sent.
-pub(crate) fn fold(
+/// Returns the residual of a history variable after a step.
+fn fold(
     history: &dyn AnyHistory,
     residual: &[u8],
     step: (&Local, &Event, &Local),
-    sends: usize,
 ) -> Result<Vec<u8>, String> {
-    let next = guard::catch(|| history.step_sending(&Knowledge::read(residual).residual, step, sends));
+    let next = guard::catch(|| history.step(&Knowledge::read(residual).residual, step));
     let residual = next.unwrap_or_else(|panic| Err(panic.text))?;
     Ok(Knowledge { held: Vec::new(), residual }.write(Outcome::holds()).residual)
 }
@@ -209,7 +208,9 @@ fn is_begun_by(held: &Held, event: &Event) -> bool {
 /// Runs the handler of an event to its end on a copy of its node, even if the event interrupts it.
 fn finish(before: &Local, event: &Event) -> Option<(Local, Applied)> {
     let mut local = before.clone();
-    let applied = local.apply_lazily(event.node(), Transition::Handle(event.transition().input()?)).ok()?;
+    let applied = local
+        .apply_lazily(event.node(), Transition::Handle(event.transition().input()?), CrashPoints::All)
+        .ok()?;
     Some((local, applied))
 }
 

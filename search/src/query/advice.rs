@@ -53,7 +53,6 @@ pub enum Syntax {
 enum Suggested {
     AcceptBound,
     Auto,
-    Strict,
     Reduce,
     Checkpoint,
     Capacity(usize),
@@ -67,7 +66,6 @@ impl Suggested {
         match self {
             Self::AcceptBound => "--accept-bound".to_owned(),
             Self::Auto => "--strategy auto".to_owned(),
-            Self::Strict => "--strict".to_owned(),
             Self::Reduce => "--reduce".to_owned(),
             Self::Checkpoint => "--checkpoint target/checkpoint".to_owned(),
             Self::Capacity(messages) => format!("--capacity {messages}"),
@@ -81,7 +79,6 @@ impl Suggested {
         match self {
             Self::AcceptBound => ".accept_bound()".to_owned(),
             Self::Auto => ".auto()".to_owned(),
-            Self::Strict => ".strict()".to_owned(),
             Self::Reduce => ".reduce()".to_owned(),
             Self::Checkpoint => r#".checkpoint("target/checkpoint")"#.to_owned(),
             Self::Capacity(messages) => format!(".capacity({messages})"),
@@ -115,17 +112,7 @@ impl Query {
 
         let mut steps = Vec::new();
         let suggest = |purpose: &str, options: &[Option<Suggested>]| {
-            // Beside another search than a plain one, the model's liveness could stay open in a pass.
-            let mut options = Vec::from_iter(options.iter().copied().flatten());
-            let changes_search = options
-                .iter()
-                .any(|it| matches!(it, Suggested::Auto | Suggested::Reduce | Suggested::Checkpoint));
-            let may_stay_open = |number: &usize| changes_search || self.may_leave_open(*number);
-            options.extend(
-                (!self.strict && self.required.iter().any(may_stay_open)).then_some(Suggested::Strict),
-            );
-
-            let options = options.into_iter();
+            let options = options.iter().copied().flatten();
             let call = match syntax {
                 Syntax::Methods => String::from_iter(options.map(Suggested::method)),
                 Syntax::Flags if may_resume => {

@@ -52,8 +52,7 @@ impl Turn {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
         query.settings.max_states = Some(self.states);
         query.turn.get_or_insert_default();
-        query.settings.symmetry &=
-            self.strategy == Strategy::Bfs && query.settings.step_invariants.is_empty();
+        query.settings.symmetry &= self.strategy == Strategy::Bfs;
     }
 }
 

@@ -5,9 +5,9 @@
 
 use std::any::TypeId;
 
-use framework::order;
 use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::Links;
+use framework::{Address, order};
 
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
@@ -105,6 +105,10 @@ pub(super) struct Ledger {
     pub(super) links: SortedSet<Links>,
     /// Whether a drawn system has a liveness property. Only those of the query's own are checked.
     pub(super) has_drawn_liveness: bool,
+    /// The nodes of the query's own system that may crash, each with whether it has persisted anything.
+    pub(super) persisting: Vec<(Address, bool)>,
+    /// Whether a property of that system can tell crash points apart that were not all tried.
+    pub(super) needs_all_crash_points: bool,
     pub(super) warnings: Warnings,
 }
 
@@ -169,6 +173,15 @@ impl Ledger {
         *self.actions.entry(action).or_default() |= has_happened;
     }
 
+    pub(super) fn note_persisting(&mut self, nodes: &[(Address, bool)]) {
+        for &(node, persists) in nodes {
+            match self.persisting.iter_mut().find(|(known, _)| *known == node) {
+                Some((_, known)) => *known |= persists,
+                None => self.persisting.push((node, persists)),
+            }
+        }
+    }
+
     pub(super) fn note_types(&mut self, types: SortedSet<TypeId>) {
         self.types.insert(OWN, types);
     }
@@ -183,6 +196,10 @@ impl Ledger {
             }
             self.open(key, &account.name);
             account.entries.iter().for_each(|entry| self.settle(key, entry.clone()));
+        }
+        if system == OWN {
+            self.note_persisting(&other.persisting);
+            self.needs_all_crash_points |= other.needs_all_crash_points;
         }
         self.links.extend(other.links.iter().copied());
         self.warnings.merge(other.warnings.clone());
@@ -282,6 +299,7 @@ impl Ledger {
         all.extend(idle.map(|(action, _)| Omission::NeverHappened(action.clone())));
         // Each kind of links allows all that the later ones do.
         all.extend(self.links.last().copied().filter(|links| links.consume()).map(Omission::Links));
+        all.extend(self.warnings.partial_ends().map(Omission::AmbiguousEnd));
         if self.has_drawn_liveness {
             all.push(Omission::DrawnLiveness);
         }
@@ -290,7 +308,7 @@ impl Ledger {
         all
     }
 
-    /// Returns the worst conclusion of any obligation, before the omissions of a strict query are judged.
+    /// Returns the worst conclusion of any obligation, before its omissions are judged.
     pub(super) fn conclusion(&self, accept_bound: bool) -> Conclusion {
         let of = |(key, account): (&Key, &Account)| match account.best().status {
             Status::Failed => Conclusion::Failed,

@@ -63,12 +63,6 @@ impl Query {
         let is_spread = self.disk.is_some() || self.peers.is_some();
         self.strategy == Strategy::Bfs && !is_reduced && !is_spread && !self.keep_going
     }
-
-    /// Returns whether the query can pass although a limit leaves the liveness property with this number open. That takes a property of
-    /// the model, and a limit that is meant for a search with far fewer states.
-    pub(super) fn may_leave_open(&self, number: usize) -> bool {
-        self.required.contains(&number) && !self.is_plain()
-    }
 }
 
 /// The outcome of a search for liveness.
@@ -110,15 +104,13 @@ impl Run<'_> {
             return Ok(());
         }
 
-        // If a property may stay open, giving up early could turn a failure into a pass.
-        let may_pass_open = !query.strict && numbers.iter().any(|number| query.may_leave_open(*number));
         let questions = Questions {
             stuck,
             properties: &properties,
-            losses: query.losses,
+            losses: query.losses.unwrap_or(0),
             max_handler_calls: query.calls(),
             seed: query.seed,
-            stops_early: has_default_limit && !query.accept_bound && !may_pass_open,
+            stops_early: has_default_limit && !query.accept_bound,
             announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),
         };
         let mut searched = self.search_liveness(questions, is_lazy)?;
@@ -169,7 +161,7 @@ impl Run<'_> {
                     bounds.extend(omission::of_budgets(&answers.actions));
                     bounds.extend(omission::of_capacity(query, answers.is_cut_by_capacity));
                     bounds.extend(omission::of_prunes(query, &results.coverage));
-                    bounds.extend(omission::of_fairness(query, start, &answers.actions, &results.coverage));
+                    bounds.extend(omission::of_fairness(query, &answers.actions, &results.coverage));
                 }
                 Ok(results)
             })?;
@@ -235,14 +227,8 @@ impl Run<'_> {
         let mut is_limited = false;
         let mut unchecked = None;
         let status = match &answer {
-            Answer::Limited | Answer::Pruned(_)
-                if is_cut && property.is_some() && query.may_leave_open(key.number) =>
-            {
-                unchecked = Some(stopped(&name, searched));
-                if query.accept_bound && *scope != Status::Open { scope.clone() } else { Status::LeftOut }
-            }
-            // The model, not the query, asks for it, so a bound may rule it out as other options do.
-            Answer::Pruned(prune) if query.required.contains(&key.number) => {
+            // The model, not the query, asks for it, so an accepted bound may rule it out.
+            Answer::Pruned(prune) if query.accept_bound && query.required.contains(&key.number) => {
                 unchecked = Some(format!("the prune `{prune}` cuts a run short, which leaves `{name}` open"));
                 is_limited = is_cut;
                 if is_cut { scope.clone() } else { Status::LeftOut }

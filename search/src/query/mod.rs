@@ -8,6 +8,7 @@ pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
 mod covered;
+pub(crate) mod faults;
 mod goals;
 pub(crate) mod keep_going;
 mod ledger;
@@ -33,6 +34,7 @@ use std::sync::{Arc, Mutex};
 use framework::testing::{Guidance, Predicate, Requirements, Scenario, Tracker};
 
 use self::auto::TurnOptions;
+use self::faults::ImpliedCrash;
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
 use crate::model::state::State;
@@ -151,8 +153,7 @@ pub struct Query {
     pub reachable: Vec<Predicate>,
     /// The liveness properties. They get a search of their own, with any strategy, if the others find no failure.
     pub liveness: Vec<Liveness>,
-    /// The number of messages that the checks of deadlock and liveness may lose. With any number, even 0, a crash can also fall
-    /// between two sends. With `None`, every message arrives at least once.
+    /// The number of messages that the checks of deadlock and liveness may lose; none by default.
     pub losses: Option<u16>,
     /// The most messages on each link that consumes them, which makes a system that retries forever finite.
     ///
@@ -164,7 +165,18 @@ pub struct Query {
     pub assumptions: Vec<Predicate>,
     /// The numbers of the liveness properties that the system [requires](Self::require).
     required: Vec<usize>,
-    /// Whether a skipped field, or another [suspicious](crate::Omission::is_suspicious) omission, prevents a pass.
+    /// Whether it has the standards of `Check` and the command, which a graded stage lacks. Then a [suspicious](crate::Omission::is_suspicious)
+    /// omission prevents a pass, a sampled healing property needs [`accept_bound`](Self::accept_bound), and a property that sees sends gets
+    /// every crash point.
+    pub is_rigorous: bool,
+    /// Whether its properties are those of a course, which gives the same to every system. So one may have nothing to decide.
+    #[doc(hidden)]
+    pub has_shared_properties: bool,
+    /// If it is rigorous and passes without crashes, the crash with which it searches again, among the nodes that have persisted.
+    pub implied_crash: Option<ImpliedCrash>,
+    /// Whether its searches for violations try crash points for which a lost message usually stands in.
+    has_all_crash_points: bool,
+    /// Whether it also fails if it was [weaker than asked](crate::Omission::is_weakening), or a shared property has nothing to decide.
     pub strict: bool,
 
     /// The number of random walks.
@@ -209,9 +221,8 @@ impl Query {
 
     /// Adds the requirements of a system. Call it last.
     ///
-    /// A required liveness property is an [omission](crate::Omission::Unchecked) if a prune leaves it open, or the query ends at a goal. So
-    /// it is if only its own search reaches the limit, beside another search than a plain one. The query can then pass on its other
-    /// properties, unless it is [strict](Self::strict).
+    /// A required liveness property is an [omission](crate::Omission::Unchecked) if the query ends at a goal, or if a prune leaves it open
+    /// and the query [accepts bounds](Self::accept_bound).
     pub fn require(&mut self, requirements: &Requirements) {
         self.assumptions.extend_from_slice(&requirements.assumptions);
 

@@ -8,6 +8,7 @@ use framework::testing::{Delivery, Links, Local};
 use tracefile::numbers::counted;
 
 use super::{Query, budgets};
+use crate::model::observe;
 use crate::model::state::State;
 use crate::results::{Coverage, Results};
 use crate::settings::Settings;
@@ -65,7 +66,7 @@ pub enum Omission {
     SkipsNode(String),
     /// This many drawn systems, which do not fit the options.
     Systems(u64),
-    /// The crashes between two sends of a handler that saves nothing new between them, where a lost message cannot stand in for them.
+    /// The crashes between two sends of a handler that saves nothing new between them, which a property could tell from a lost message.
     CrashesBetweenSends,
     /// The deadlocks in the states that prunes cut.
     PrunedDeadlocks,
@@ -81,19 +82,31 @@ pub enum Omission {
     Capacity(u16),
     /// The steps that send these messages, for which the capacity never leaves room: `Receipt from server1 to server2`.
     NeverFits(String),
+    /// The runs that stop at one goal without another, which may or may not be deadlocks: ``at `a` without `b` ``.
+    AmbiguousEnd(String),
+    /// The step invariant with this name, which the search could not check.
+    Dropped(String),
+    /// A doubt that a warning explains, in a few words.
+    Doubt(String),
 }
 
 impl Omission {
-    /// Returns whether it points to a mistake in the model, and so fails a [strict](Query::strict) query.
+    /// Returns whether it points to a mistake in the model, and so prevents a [rigorous](Query::is_rigorous) query from passing.
     pub fn is_suspicious(&self) -> bool {
         matches!(
             self,
             Self::SkippedField(_)
                 | Self::Vacuous(_)
-                | Self::Unchecked(_)
                 | Self::SkipsNode(_)
                 | Self::NeverFits(_)
+                | Self::UnknownReceiver(_)
+                | Self::AmbiguousEnd(_)
         )
+    }
+
+    /// Returns whether it makes the check weaker than asked, and so prevents a [strict](Query::strict) query from passing.
+    pub fn is_weakening(&self) -> bool {
+        matches!(self, Self::Unchecked(_) | Self::Dropped(_) | Self::Doubt(_))
     }
 
     /// Returns some omissions as one line that begins with `left out:`, unless there are none.
@@ -132,6 +145,7 @@ impl Omission {
             Self::LostMessages(name) => {
                 ("lost messages, which stay in the network for ", format!("`{name}`"))
             }
+            Self::Dropped(name) => ("the step invariants ", format!("`{name}`")),
             Self::NeverHappened(action) => ("actions that never happened: ", action.clone()),
             Self::Fair(action) => {
                 ("for liveness, runs in which one of these stays enabled and never happens: ", action.clone())
@@ -160,7 +174,7 @@ impl fmt::Display for Omission {
             Self::Losses(0) => f.write_str("lost messages, for liveness"),
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
             Self::IdleClients => f.write_str("events of a client between its commands"),
-            Self::Unmodeled(text) | Self::Budget(text) => f.write_str(text),
+            Self::Unmodeled(text) | Self::Budget(text) | Self::Doubt(text) => f.write_str(text),
             Self::Restarts(0) => f.write_str("restarts, so predicates skip a node that stays down"),
             Self::Restarts(count) => {
                 write!(f, "restarts beyond {count}, so predicates skip a node that stays down")
@@ -201,6 +215,8 @@ impl fmt::Display for Omission {
             Self::DrawnLiveness => f.write_str("liveness in the generated systems"),
             Self::Capacity(count) => write!(f, "more than {} on a link", counted((*count).into(), "message")),
             Self::NeverFits(sends) => write!(f, "the step that sends {sends}, which never finds room"),
+            Self::AmbiguousEnd(ends) => write!(f, "whether a run may stop {ends}"),
+            Self::Dropped(name) => write!(f, "the step invariant `{name}`"),
         }
     }
 }
@@ -216,17 +232,23 @@ pub(super) fn of_system(
     let mut omissions = of_faults(query, starts);
     omissions.extend(query.assumptions.iter().map(|it| Omission::Assumed(it.name().to_owned())));
     omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
-    omissions.extend(results.coverage.ignored_fields.iter().cloned().map(|entry| {
-        if remarks.undecodable.contains(&entry) {
-            Omission::Undecodable(entry)
-        } else {
-            Omission::SkippedField(entry)
+    for entry in &results.coverage.ignored_fields {
+        if remarks.undecodable.contains(entry) {
+            omissions.push(Omission::Undecodable(entry.clone()));
+        } else if !is_harmless(entry, start) {
+            omissions.push(Omission::SkippedField(entry.clone()));
         }
-    }));
+    }
     omissions
         .extend(start.locals.iter().flat_map(|local| local.node.unmodeled(&[])).map(Omission::Unmodeled));
     omissions.extend(results.coverage.unknown_receivers.iter().cloned().map(Omission::UnknownReceiver));
-    omissions.extend(of_messages(&query.settings, start));
+    omissions.extend(of_messages(query, start));
+    if !results.coverage.passed_over.is_empty() {
+        omissions.push(Omission::Doubt("handlers that end the process".to_owned()));
+    }
+    if remarks.has_trusted_prunes {
+        omissions.push(Omission::Doubt("whether a prune was edited since the checkpoint".to_owned()));
+    }
     omissions.extend(of_budgets(&remarks.actions));
     omissions.extend(of_capacity(query, remarks.crowding.has_cut));
     let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;
@@ -234,19 +256,44 @@ pub(super) fn of_system(
     omissions
 }
 
-/// A search for violations treats a message that is lost, or that a crash prevents, as one that never arrives. This lists where that
-/// makes a difference.
-fn of_messages(settings: &Settings, start: &State) -> Vec<Omission> {
+/// Returns whether a skipped field, such as `Server.cache`, is [harmless](framework::Node::HARMLESS). Any node can say so of a payload's.
+fn is_harmless(entry: &str, start: &State) -> bool {
+    let owner = entry.split('.').next();
+    let nodes = || start.locals.iter().map(|local| &local.node);
+    let is_of_node = nodes().any(|node| Some(node.type_name()) == owner);
+
+    let owners = nodes().filter(|node| !is_of_node || Some(node.type_name()) == owner);
+    let mut fields = owners.flat_map(|node| node.harmless_fields());
+    fields.any(|field| entry.strip_suffix(field).is_some_and(|path| path.ends_with('.')))
+}
+
+/// Returns the names of the invariants and monitors that have read the network.
+fn network_readers(settings: &Settings) -> Vec<&str> {
     let of_states = settings.invariants.iter().filter(|it| it.has_seen_messages()).map(|it| it.name());
     let of_steps = settings.step_invariants.iter().filter(|it| it.has_seen_messages()).map(|it| it.name());
-    let histories = || settings.monitors.iter().filter_map(|it| Some((it.name(), it.history()?)));
-    let of_histories = histories().filter(|(_, it)| it.has_seen_messages()).map(|(name, _)| name);
-    let readers = of_states.chain(of_steps).chain(of_histories).filter(|_| start.links().may_lose());
+    let monitors =
+        settings.monitors.iter().filter(|it| it.history().is_some_and(|it| it.has_seen_messages()));
+    of_states.chain(of_steps).chain(monitors.map(|it| it.name())).collect()
+}
+
+/// Returns whether a property can tell a crash inside a handler from a lost message.
+pub(super) fn sees_sends(settings: &Settings) -> bool {
+    !network_readers(settings).is_empty() || observe::has_history(&settings.monitors)
+}
+
+/// A search for violations treats a message that is lost, or that a crash prevents, as one that never arrives. This lists where that
+/// makes a difference.
+fn of_messages(query: &Query, start: &State) -> Vec<Omission> {
+    let settings = &query.settings;
+    if !start.links().may_lose() {
+        return Vec::new();
+    }
+
+    let readers = network_readers(settings).into_iter();
     let mut omissions = Vec::from_iter(readers.map(|name| Omission::LostMessages(name.to_owned())));
-    let sees_sends =
-        !start.links().may_lose() || !omissions.is_empty() || histories().any(|(_, it)| it.has_seen_sends());
-    omissions
-        .extend((sees_sends && settings.faults.can_crash(start)).then_some(Omission::CrashesBetweenSends));
+    if !query.has_all_crash_points && settings.faults.can_crash(start) && sees_sends(settings) {
+        omissions.push(Omission::CrashesBetweenSends);
+    }
     omissions
 }
 
@@ -285,17 +332,10 @@ pub(super) fn of_prunes(query: &Query, coverage: &Coverage) -> Vec<Omission> {
 }
 
 /// Lists what checks of deadlock and liveness take for granted.
-pub(super) fn of_fairness(
-    query: &Query,
-    start: &State,
-    actions: &[ActionUse],
-    coverage: &Coverage,
-) -> Vec<Omission> {
+pub(super) fn of_fairness(query: &Query, actions: &[ActionUse], coverage: &Coverage) -> Vec<Omission> {
     let fair = actions.iter().filter(|it| it.has_happened && !it.action.is_optional());
     let mut omissions = Vec::from_iter(fair.map(|it| Omission::Fair(budgets::described(&it.action))));
     omissions.push(Omission::Losses(query.losses.unwrap_or(0)));
-    let keeps_sends = query.losses.is_none() && query.settings.faults.can_crash(start);
-    omissions.extend(keeps_sends.then_some(Omission::CrashesBetweenSends));
     let is_pruned = query.settings.stuck.is_some() && !of_prunes(query, coverage).is_empty();
     omissions.extend(is_pruned.then_some(Omission::PrunedDeadlocks));
     omissions

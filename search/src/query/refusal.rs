@@ -155,7 +155,6 @@ impl Query {
         let liveness = Vec::from_iter(self.asked_liveness().map(Liveness::feature).chain([Feature::Losses]));
         refuse(&liveness, "all states", &[UntilGoal])?;
         refuse(&[Checkpoint], "a single process", &[Processes])?;
-        refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
         refuse(&[KeepGoing], "a search that it can repeat in memory", &[UntilGoal, Checkpoint, Processes])
     }
 
@@ -179,7 +178,7 @@ impl Query {
     pub(super) fn objection(&self, starts: &[State], config: &Config) -> Option<Results> {
         let refuse = |reason| Some(Verdict::Refused { reason }.into());
         let links = starts[0].links();
-        if self.losses.is_some() && !links.may_lose() {
+        if self.losses > Some(0) && !links.may_lose() {
             return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
         }
         if let Some(capacity) = config.capacity {

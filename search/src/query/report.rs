@@ -1,5 +1,6 @@
 //! The answer to a query.
 
+use framework::Address;
 use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::Outcome;
 use tracefile::TraceFile;
@@ -55,6 +56,8 @@ pub struct Report {
     pub details: Details,
     /// The options with which a search that ran out of budget would get further.
     pub advice: Vec<Feature>,
+    /// The omissions because of which the conclusion is [`Conclusion::Vacuous`].
+    pub(super) objections: Vec<Omission>,
     pub(super) ledger: Ledger,
     /// By the number of a goal, the reason why a search missed it.
     pub(super) misses: SortedMap<usize, Missed>,
@@ -88,7 +91,10 @@ pub struct Details {
     /// The number of systems that `auto` has searched; 0 for another strategy.
     #[doc(hidden)]
     pub systems: u64,
+    /// The nodes among which it has tried [a crash that the query does not state](Query::implied_crash).
+    pub implied_crash: Vec<Address>,
     pub(super) remarks: Remarks,
+    pub(super) dropped: Option<Dropped>,
     /// The warning about an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,
     /// The coverage of the query's own system by the walks and the breadth-first search of `auto`, in words.
@@ -97,6 +103,13 @@ pub struct Details {
     pub(super) paces: Vec<Covered>,
     /// For each of the first goals, a state of that search which satisfies it.
     pub(super) witnesses: Vec<Option<Witness>>,
+}
+
+/// The step invariants that a search could not check.
+#[derive(Clone, Debug)]
+pub(super) struct Dropped {
+    pub(super) names: Vec<String>,
+    pub(super) reason: &'static str,
 }
 
 /// The answer to whether a goal stays reachable.
@@ -125,6 +138,7 @@ impl Report {
             details: Details::default(),
             obligations: Vec::new(),
             advice: Vec::new(),
+            objections: Vec::new(),
             ledger: Ledger::default(),
             misses: SortedMap::new(),
             cut_goals: SortedSet::new(),
@@ -147,9 +161,13 @@ impl Report {
     pub(super) fn concluded(mut self, query: &Query) -> Self {
         let omissions = self.ledger.omissions();
         self.obligations = self.ledger.obligations();
+        self.objections = omissions.iter().filter(|it| query.objects_to(it)).cloned().collect();
         self.conclusion = match self.ledger.conclusion(query.accept_bound) {
-            Conclusion::Passed if query.strict && omissions.iter().any(Omission::is_suspicious) => {
-                Conclusion::Vacuous
+            Conclusion::Passed if !self.objections.is_empty() => Conclusion::Vacuous,
+            Conclusion::Passed if self.needs_accepted_sample(query) => {
+                let reason = "progress after healing was only sampled; to count that as a pass, accept the bound (`--accept-bound`, or `.accept_bound()`)";
+                self.undecided.push(reason.to_owned());
+                Conclusion::Undecided
             }
             Conclusion::Passed if let Some(reason) = nothing_decided(&self.obligations) => {
                 self.undecided.push(reason);
@@ -205,6 +223,15 @@ impl Report {
         self
     }
 
+    /// Returns whether a healing property was sampled, and the query does not accept that.
+    fn needs_accepted_sample(&self, query: &Query) -> bool {
+        // A plain search of a lab does not ask for the course's healing property, whichever strategy finishes it.
+        let is_asked = !(query.has_shared_properties && self.details.has_fallen_back);
+        let is_sampled =
+            self.obligations.iter().any(|it| it.kind == Kind::Healing && it.status == Status::Sampled);
+        query.is_rigorous && is_asked && is_sampled && !query.accept_bound
+    }
+
     /// Returns the searches that found a failure, in order.
     pub fn failures(&self) -> impl Iterator<Item = &Results> {
         self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())
@@ -257,7 +284,7 @@ fn nothing_decided(obligations: &[Obligation]) -> Option<String> {
 fn unproved_liveness(omission: &Omission) -> Option<String> {
     let Omission::Unchecked(name) = omission else { return None };
     Some(format!(
-        "LIVENESS IS NOT PROVED: the check passes, but the protocol may violate `{name}`; with `strict` it would not pass"
+        "LIVENESS IS NOT PROVED: the check passes within the bound that you accept, but the protocol may violate `{name}`"
     ))
 }
 
@@ -277,6 +304,15 @@ fn confirmations(obligations: &[Obligation], omissions: &[Omission]) -> impl Ite
 }
 
 impl Query {
+    /// Returns whether an omission prevents a pass.
+    fn objects_to(&self, omission: &Omission) -> bool {
+        match omission {
+            _ if self.strict => omission.is_suspicious() || omission.is_weakening(),
+            Omission::Vacuous(_) if self.has_shared_properties => false,
+            _ => self.is_rigorous && omission.is_suspicious(),
+        }
+    }
+
     /// Records the trace of one of its searches, if that has one.
     pub fn record(&self, results: &Results, origin: Origin) -> Option<TraceFile> {
         // A deadlock is explained by the end states that it misses.

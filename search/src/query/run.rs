@@ -1,11 +1,12 @@
 //! Runs a query: the search for violations, then a search for each goal, then the liveness checks. Each settles the obligations that it
 //! has checked.
 
-use framework::testing::{Pace, guard};
+use framework::model::CrashPoints;
+use framework::testing::{Pace, StepPredicate, guard};
 
 use super::auto::Unsearched;
 use super::refusal::QueryError;
-use super::report::{Details, Report};
+use super::report::{Details, Dropped, Report};
 use super::start::Start;
 use super::warnings::Warnings;
 use super::{Query, Strategy, budgets};
@@ -16,6 +17,7 @@ use crate::model::unserialized::Unserialized;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
+use crate::strategy::checkpoint;
 use crate::strategy::dfs::{self, RandomDfs};
 use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::weaker::{Weakening, Weaker};
@@ -34,6 +36,11 @@ impl Query {
     ///
     /// Without a start state, or with several for anything but a breadth-first search and [`CanFinish`](crate::Liveness::CanFinish).
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
+        self.widen(start, self.run_once(start)?)
+    }
+
+    /// Answers the query with the faults that it has.
+    pub(super) fn run_once(&self, start: &dyn Start) -> Result<Report, QueryError> {
         self.run_pausing(start, &mut |_| true)
     }
 
@@ -42,7 +49,7 @@ impl Query {
         self.validate()?;
         let _memory = Scope::enter();
         if self.strategy == Strategy::Auto {
-            return self.run_drawn(Some(start), &mut |_, _| Err(Unsearched::Absent));
+            return self.run_auto(Some(start), &mut |_, _| Err(Unsearched::Absent), None);
         }
         let mut settings = self.settings.clone();
         if self.is_unlimited() {
@@ -74,10 +81,15 @@ impl Query {
                         &[]
                     },
                     announce: self.on_weaker_links,
-                    is_strict: self.strict,
+                    is_rigorous: self.is_rigorous && !self.has_shared_properties || self.strict,
                 };
+                let disk = self.disk.as_ref().map(|disk| match subfolder {
+                    Some(name) => Disk::new(disk.folder.join(name)).or_resume(),
+                    None => disk.clone(),
+                });
+                let (checkable, dropped) = self.checkable(config, &starts[0], disk.as_ref());
                 let search = Exhaustive {
-                    settings: config,
+                    settings: &checkable,
                     reduce: self.reduce,
                     reduces_late: turn.reduces_late,
                     has_alternatives: turn.has_alternatives,
@@ -85,18 +97,16 @@ impl Query {
                     weaker,
                     max_handler_calls: self.calls(),
                 };
-                let Searched { results, reduction, shares, out_of_work, remarks } =
-                    match (&self.peers, &self.disk, subfolder) {
-                        (Some(peers), ..) => search.run_with(starts, peers)?,
-                        (None, Some(disk), None) => search.run_on_disk(starts, disk)?,
-                        (None, Some(disk), Some(name)) => {
-                            search.run_on_disk(starts, &Disk::new(disk.folder.join(name)).or_resume())?
-                        }
-                        (None, None, _) => search.run(starts, pause),
+                let Searched { results, reduction, shares, out_of_work, mut remarks } =
+                    match (&self.peers, &disk) {
+                        (Some(peers), _) => search.run_with(starts, peers)?,
+                        (None, Some(disk)) => search.run_on_disk(starts, disk)?,
+                        (None, None) => search.run(starts, pause),
                     };
+                remarks.may_miss_deadlock |= checkable.stuck.is_none();
                 return Ok((
                     results,
-                    Details { reduction, shares, out_of_work, remarks, ..Details::default() },
+                    Details { reduction, shares, out_of_work, remarks, dropped, ..Details::default() },
                 ));
             }
             Strategy::Random => {
@@ -116,6 +126,35 @@ impl Query {
                 guard::catch(|| Unserialized::of(&starts[0])).unwrap_or_default().undecodable;
         }
         Ok((results, Details { reach, recovered, remarks, ..Details::default() }))
+    }
+
+    /// Returns the configuration without the properties that a breadth-first search cannot check. The search for liveness makes up for
+    /// deadlocks, so only step invariants are reported.
+    fn checkable(&self, config: &Config, start: &State, disk: Option<&Disk>) -> (Config, Option<Dropped>) {
+        let mut checkable = config.clone();
+        let mut reason = "the checkpoint continues under the properties that an earlier release stored with it; start a new search to check all";
+        if let Some(disk) = disk {
+            checkpoint::keep_stored_properties(disk, &mut checkable.settings);
+        }
+
+        // The images of a step lack its effect on queues, and processes would have to agree on a difference among them.
+        if config.symmetry
+            && (start.links().consume() || self.peers.is_some())
+            && !checkable.step_invariants.is_empty()
+        {
+            if self.turn.is_some() {
+                // `auto` chooses its own means.
+                checkable.settings.symmetry = false;
+            } else {
+                checkable.settings.step_invariants.clear();
+                reason = "`symmetry` checks step invariants only on duplicating links, and in one process";
+            }
+        }
+
+        let is_kept = |name: &&str| checkable.step_invariants.iter().any(|it| it.name() == *name);
+        let names = config.step_invariants.iter().map(StepPredicate::name).filter(|name| !is_kept(name));
+        let names = Vec::from_iter(names.map(str::to_owned));
+        (checkable, (!names.is_empty()).then_some(Dropped { names, reason }))
     }
 
     pub(super) fn calls(&self) -> u64 {
@@ -227,6 +266,9 @@ impl Run<'_> {
             };
             let mut config = Config::new(settings, starts, &self.query.assumptions);
             config.tracker.clone_from(&self.query.tracker);
+            if self.query.has_all_crash_points {
+                config.crash_points = CrashPoints::All;
+            }
             let links = starts[0].links();
             let overflow = if links.may_lose() { Overflow::Loses } else { Overflow::Waits };
             let capacity = self.query.capacity.filter(|_| links.consume());

@@ -2,7 +2,9 @@
 
 use std::any::TypeId;
 
+use framework::Address;
 use framework::sorted::SortedSet;
+use framework::testing::predicate::PremiseWatch;
 use framework::testing::{Links, Pace};
 
 use super::covered::Covered;
@@ -10,12 +12,13 @@ use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
 use super::refusal::QueryError;
-use super::report::Details;
+use super::report::{Details, Dropped};
 use super::run::Run;
 use super::vacuity::{self, Usage};
 use super::warnings::Warnings;
 use super::witness::witnesses;
 use super::{budgets, goals, keep_going};
+use crate::config::Config;
 use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::results::{Results, Verdict};
@@ -37,6 +40,10 @@ struct Seen {
     bounds: Vec<Omission>,
     /// The names of the invariants and monitors that apply to nothing.
     vacuous: Vec<(String, Usage)>,
+    /// The names of the implications whose premise has not held, each with that of the premise.
+    unmet: Vec<(String, String)>,
+    /// The nodes that may crash, each with whether it has persisted anything.
+    persisting: Vec<(Address, bool)>,
     ends: Usage,
     has_foreign_healing: bool,
     types: SortedSet<TypeId>,
@@ -73,10 +80,11 @@ impl Run<'_> {
                 config.ignored = ignored.clone();
                 let sought = if is_lazy { &[] } else { self.query.sought() };
                 config.seek(sought, starts);
+                let watches = Vec::from_iter(settings.invariants.iter().map(PremiseWatch::new));
                 let (results, mut details) =
                     self.query.search(starts, &config, is_lazy.then_some("lazy"), pause)?;
                 details.witnesses = witnesses(sought, &details.remarks, &starts[0]);
-                seen = Some(self.see(settings, starts, &results, details));
+                seen = Some(self.see((settings, &config), starts, &watches, &results, details));
                 Ok(results)
             })
         };
@@ -147,6 +155,10 @@ impl Run<'_> {
                 let warning = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
                 report.ledger.warnings.add(warning.to_owned());
             }
+            if details.remarks.has_started_again {
+                let warning = "the search has started again, since the release that wrote its checkpoint tried fewer crashes";
+                report.ledger.warnings.add(warning.to_owned());
+            }
             report.notes.extend(notes);
             (report.missed, report.details) = (results.missed.clone(), Details { idle_option, ..details });
             (report.results, report.earlier) = (results, earlier);
@@ -154,8 +166,25 @@ impl Run<'_> {
         Ok(safety)
     }
 
-    fn see(&self, settings: &Settings, starts: &[State], results: &Results, details: Details) -> Seen {
+    fn see(
+        &self,
+        (settings, config): (&Settings, &Config),
+        starts: &[State],
+        watches: &[PremiseWatch],
+        results: &Results,
+        details: Details,
+    ) -> Seen {
         let start = &starts[0];
+        let premises = settings.invariants.iter().zip(watches);
+        let unmet =
+            premises.filter_map(|(it, watch)| Some((it.name().to_owned(), watch.unmet()?.to_owned())));
+        let unmet = unmet.collect();
+
+        let numbered = start.addresses().iter().copied().enumerate();
+        let crashable =
+            numbered.filter(|(i, node)| settings.faults.may_crash(*node, start.local(*i).node.as_ref()));
+        let persisting = crashable.map(|(i, node)| (node, config.persisting.has(i))).collect();
+
         // Only predicates that the search has survived are safe to call again.
         let is_safe = results.stats.states > 0 && !results.verdict.is_failure();
         let nodes = vacuity::nodes_of(start);
@@ -167,12 +196,14 @@ impl Run<'_> {
                 Vec::new()
             },
             vacuous: if is_safe { vacuity::of_safety(settings, start) } else { Vec::new() },
+            unmet,
+            persisting,
             ends: vacuity::of_ends(settings.stuck.as_deref(), start),
             has_foreign_healing: self.query.guidance.healing().is_some_and(|it| it.is_foreign_to(&nodes)),
             types: nodes.iter().map(|node| node.as_any().type_id()).collect(),
             links: start.links(),
             reservation: goals::reservation(settings, starts, results),
-            fairness: omission::of_fairness(self.query, start, &details.remarks.actions, &results.coverage),
+            fairness: omission::of_fairness(self.query, &details.remarks.actions, &results.coverage),
             hasty: workers.map(|worker| worker.pace()).filter(|pace| *pace != Pace::Lazy).collect(),
             is_initial: starts.len() == 1 && start.depth() == 0,
             details,
@@ -214,6 +245,8 @@ impl Run<'_> {
         // A worker of the user's own may not change its pace.
         bounds.extend((is_lazy && !seen.hasty.is_empty()).then_some(Omission::IdleClients));
         ledger.note_types(seen.types.clone());
+        ledger.note_persisting(&seen.persisting);
+        ledger.needs_all_crash_points |= bounds.contains(&Omission::CrashesBetweenSends);
         ledger.links.insert(seen.links);
         for (action, has_happened) in budgets::happened(&remarks.actions) {
             ledger.note_action(action, has_happened);
@@ -222,7 +255,16 @@ impl Run<'_> {
             let reason = format!(
                 "`{name}` is proved, but it applied only on weaker links before the search on the real ones ended; to see whether it applies there, use a smaller system"
             );
+            let doubt = Omission::Doubt(format!("whether `{name}` applies to anything"));
+            ledger.warnings.explain(doubt.clone(), reason);
+            bounds.push(doubt);
+        }
+        for (name, premise) in &seen.unmet {
+            let reason = format!("`{premise}` never holds, so `{name}` decides nothing");
             ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
+        }
+        if let Some(Dropped { names, reason }) = &seen.details.dropped {
+            ledger.warnings.explain(Omission::Dropped(names[0].clone()), (*reason).to_owned());
         }
         for step in &remarks.crowding.never_fitting {
             let omission = Omission::NeverFits(step.sends.clone());
@@ -231,7 +273,7 @@ impl Run<'_> {
         }
         let scope = Status::of(results, query.strategy.samples());
         // Walks only notice states in which no event at all has an effect.
-        let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock || query.strategy.samples();
+        let leaves_deadlock = query.losses > Some(0) || remarks.may_miss_deadlock || query.strategy.samples();
         let is_reduced_fully =
             results.coverage.exhausted && matches!(seen.details.reduction, Some(Reduction::On { .. }));
         let usage = |name: &str| {
@@ -239,8 +281,16 @@ impl Run<'_> {
             let is_idle = results.coverage.vacuous_invariants.iter().any(|it| it == name);
             // A shorter search calls no invariant vacuous because nothing changed.
             let can_tell = is_idle || results.stats.states >= VACUITY_STATES || is_reduced_fully;
-            known.unwrap_or(if can_tell { Usage::of(false, is_idle) } else { Usage::Unknown })
+            // Walks check a sample of their states, and each process a share.
+            let has_seen_all = !query.strategy.samples() && query.peers.is_none();
+            known.unwrap_or(match seen.unmet.iter().any(|(it, _)| it == name) {
+                true if has_seen_all || is_idle => Usage::Idle,
+                false if can_tell => Usage::of(false, is_idle),
+                _ => Usage::Unknown,
+            })
         };
+        let is_dropped =
+            |name: &str| seen.details.dropped.iter().flat_map(|it| &it.names).any(|it| it == name);
         let held = |usage| Entry { status: scope.clone(), usage, omissions: bounds.clone() };
         let entry = |(key, name, _): (Key, &str, &Entry)| match (key.kind, &results.verdict) {
             _ if key.is_lazy != is_lazy => None,
@@ -257,6 +307,9 @@ impl Run<'_> {
                 Some((key, Entry { status: Status::LeftOut, usage: usage(name), omissions }))
             }
             (Kind::Handlers, _) => Some((key, held(Usage::Unknown))),
+            (Kind::Invariant, _) if is_dropped(name) => {
+                Some((key, Entry::left_out(Omission::Dropped(name.to_owned()))))
+            }
             (Kind::Invariant, _) => Some((key, held(usage(name)))),
             (Kind::Deadlock, _) if !leaves_deadlock => {
                 let complete = results.coverage.complete_depth.unwrap_or(0) as usize;

@@ -48,9 +48,10 @@ impl Report {
             Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),
             Conclusion::Trapped => "trap: a goal is unreachable from some states".to_owned(),
             Conclusion::Vacuous => {
-                let suspicious = self.omissions.iter().filter(|omission| omission.is_suspicious());
-                let suspicious = Vec::from_iter(suspicious.map(Omission::to_string));
-                format!("not a pass in strict mode: it leaves out {}", suspicious.join("; "))
+                let objections = Omission::phrases(&self.objections).join("; ");
+                let mode =
+                    if self.objections.iter().any(Omission::is_suspicious) { "" } else { " in strict mode" };
+                format!("not a pass{mode}: it leaves out {objections}")
             }
             Conclusion::Undecided if !self.undecided.is_empty() => {
                 format!("inconclusive: {}", self.undecided[0])
@@ -59,7 +60,8 @@ impl Report {
                 "inconclusive: no search has established all that was asked".to_owned()
             }
             Conclusion::Passed if verdict.is_without_finding() && self.is_liveness_undecided() => {
-                format!("{}: no failure in the visited states", self.passed())
+                "passed within its bound, but liveness is inconclusive: no failure in the visited states"
+                    .to_owned()
             }
             Conclusion::Passed
                 if *verdict == Verdict::Exhausted && self.omissions.contains(&Omission::Sampled) =>
@@ -83,14 +85,6 @@ impl Report {
 
     fn is_liveness_undecided(&self) -> bool {
         self.omissions.iter().any(|omission| matches!(omission, Omission::Unchecked(_)))
-    }
-
-    /// Returns the word "passed" with its reservations.
-    fn passed(&self) -> String {
-        let bound =
-            if matches!(self.results.verdict, Verdict::BudgetSpent(_)) { " within its bound" } else { "" };
-        let liveness = if self.is_liveness_undecided() { ", but liveness is inconclusive" } else { "" };
-        format!("passed{bound}{liveness}")
     }
 
     fn links(&self) -> String {

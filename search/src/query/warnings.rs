@@ -1,4 +1,4 @@
-//! The warnings of a query: likely mistakes in its model or its options, which change no verdict.
+//! The warnings of a query: likely mistakes in its model or its options.
 
 use framework::sorted::SortedSet;
 
@@ -55,6 +55,14 @@ impl Warnings {
         }
     }
 
+    /// Describes the ends of runs that satisfy only some goals, if there are any.
+    pub(super) fn partial_ends(&self) -> Option<String> {
+        let mut ends = Vec::from_iter(&self.partial_ends);
+        ends.dedup_by_key(|end| &end.unmet);
+        let ends = Vec::from_iter(ends.iter().map(|end| format!("at `{}` without `{}`", end.met, end.unmet)));
+        (!ends.is_empty()).then(|| ends.join(", or "))
+    }
+
     /// Returns the warnings about the options and the nodes, which also bear on a counterexample.
     pub(super) fn on_setup(&self) -> Vec<String> {
         self.setup.iter().cloned().collect()
@@ -77,14 +85,16 @@ impl Warnings {
             warnings.push(format!("sent to an address that no node has: {}", strays.join(", ")));
         }
 
-        let mut ends = Vec::from_iter(&self.partial_ends);
-        ends.dedup_by_key(|end| &end.unmet);
-        let ends = Vec::from_iter(ends.iter().map(|end| format!("at `{}` without `{}`", end.met, end.unmet)));
-        if !ends.is_empty() {
+        if let Some(ends) = self.partial_ends() {
             warnings.push(format!(
-                "some runs come to rest {}. That counts as no deadlock. Say where a run may end with `Model::ends_when`; if both are needed, check `livelock`",
-                ends.join(", or ")
+                "some runs come to rest {ends}. Say where a run may end with `Model::ends_when`; if both are needed, check `livelock`"
             ));
+        }
+        if omissions.iter().any(|omission| matches!(omission, Omission::SkippedField(_))) {
+            warnings.push(
+                "states that differ only in a skipped field count as one. Serialize the field, or name it in `Node::HARMLESS` if no property depends on it"
+                    .to_owned(),
+            );
         }
         warnings
     }

@@ -9,13 +9,15 @@
 //! Since version 3, the hash of the steps covers shared budgets and the steps of monitors. Since version 4, the progress of a plain
 //! search ends with a hash of the pruned states. Since version 5, a reduced search knows only the own events that some state has enabled.
 //! Since version 6, links that consume messages have symmetry. Since version 7, a plain search finds its representatives by sorting.
+//! Since version 8, a search has all step invariants of its lab, and checks the end states of its model.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use framework::model::CrashPoints;
 use framework::testing::{Local, guard};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -34,7 +36,13 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const UNFINISHED: &str = "checkpoint.everyorder-tmp";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 7;
+const VERSION: u32 = 8;
+
+/// The end of the settings of a search with crashes that versions before 8 did not try.
+const MORE_CRASHES: &str = ", more crashes";
+
+/// More than the bytes of any identity.
+const IDENTITY_BYTES: u64 = 1 << 20;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -54,6 +62,8 @@ pub(crate) struct Files {
     pub(crate) plan: Plan,
     /// The checkpoint to resume from.
     last: Option<Checkpoint>,
+    /// Whether the stored progress was given up, because it lacks crashes.
+    pub(crate) lacked_crashes: bool,
 }
 
 /// The measures of a search whose limits end it within a round.
@@ -142,14 +152,16 @@ impl Files {
         if !disk.resume && disk.has_progress() {
             return Err(DiskError::Occupied(folder));
         }
-        let identity = Identity::of(starts, settings, plan.mode != Mode::Plain);
-        let (plan, last) = if disk.resume { read(&folder, &checkpoint, &identity)? } else { (plan, None) };
+        let mut identity = Identity::of(starts, settings, plan.mode != Mode::Plain);
+        let stored = disk.resume.then(|| read(&folder, &checkpoint, &mut identity)).transpose()?;
+        let lacked_crashes = matches!(stored, Some(None));
+        let (plan, last) = stored.flatten().unwrap_or((plan, None));
         let end = last.as_ref().map_or(0, |last| last.tables.end);
         let len = file.metadata().map_err(io(&states))?.len();
         if len < end {
             return Err(DiskError::Damaged(states));
         }
-        if len > end {
+        if len > end && last.is_some() {
             // Written after the checkpoint.
             file.set_len(end).map_err(io(&states))?;
         }
@@ -165,6 +177,7 @@ impl Files {
             shown: 0,
             plan,
             last,
+            lacked_crashes,
         };
 
         // Its states are stored by their representatives, so such a search has to keep them, and its version with them.
@@ -179,10 +192,9 @@ impl Files {
 
         // Such a search may have continued with impossible objects.
         let has_speculated = files.plan.mode == Mode::Reduced && starts[0].has_views();
-        if files.last.take_if(|last| has_speculated && last.version < 5).is_some() {
+        files.last.take_if(|last| has_speculated && last.version < 5);
+        if files.last.is_none() {
             files.begin_again(files.plan.clone())?;
-        } else if files.last.is_none() {
-            files.write(None, 0, &())?;
         }
         Ok(files)
     }
@@ -236,10 +248,6 @@ impl Files {
         let mut hash = Xxh3::with_seed(hash_of_steps(space) ^ self.shown);
         for action in space.nodes.iter().flat_map(|node| node.locals[0].local.actions()) {
             hash.update(&action.shared_budget().map_or(u64::MAX, u64::from).to_le_bytes());
-        }
-        // Earlier versions crashed at open choices here, and so may have saved false deadlocks.
-        if space.seeks_deadlocks && space.has_choices() && space.faults.is_some() {
-            hash.update(&[1]);
         }
         hash.digest()
     }
@@ -357,16 +365,50 @@ fn without_checksum(bytes: &[u8]) -> Option<&[u8]> {
     (u64::from_le_bytes(*checksum) == xxh3_64(content)).then_some(content)
 }
 
-/// Reads a checkpoint of a search with this identity, and the plan of that search.
-fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option<Checkpoint>), DiskError> {
+/// Removes the properties that a checkpoint of an earlier release lacks: its defaults had fewer.
+pub(crate) fn keep_stored_properties(disk: &Disk, settings: &mut Settings) {
+    // Any problem with the file is reported when the search opens it.
+    let mut beginning = Vec::new();
+    let file = File::open(disk.folder.join(CHECKPOINT)).ok().filter(|_| disk.resume);
+    let read = file.and_then(|file| file.take(IDENTITY_BYTES).read_to_end(&mut beginning).ok());
+    let stored = read.and_then(|_| postcard::from_bytes::<Identity>(&beginning).ok());
+    let Some(stored) = stored.filter(|stored| stored.version < 8) else { return };
+
+    settings.step_invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
+    if stored.settings.contains(", stuck: None, ") {
+        settings.stuck = None;
+    }
+}
+
+/// Reads a checkpoint of a search with this identity, and the plan of that search. Returns `None` if it lacks crashes.
+fn read(
+    folder: &Path,
+    path: &Path,
+    identity: &mut Identity,
+) -> Result<Option<(Plan, Option<Checkpoint>)>, DiskError> {
     let bytes = fs::read(path).map_err(|error| DiskError::io(path, error))?;
     let damaged = || DiskError::Damaged(path.to_owned());
     let bytes = without_checksum(&bytes).ok_or_else(damaged)?;
+
     // Other versions may have other fields, but all begin with their identity.
-    let (found, rest): (Identity, &[u8]) = postcard::take_from_bytes(bytes).map_err(|_| damaged())?;
+    let (mut found, rest): (Identity, &[u8]) = postcard::take_from_bytes(bytes).map_err(|_| damaged())?;
+    let lacks_crashes =
+        found.version < 8 && identity.settings.strip_suffix(MORE_CRASHES) == Some(&found.settings);
+    if lacks_crashes {
+        found.settings.push_str(MORE_CRASHES);
+    }
     if let Some(difference) = found.difference(identity) {
         return Err(DiskError::Different { folder: folder.to_owned(), difference });
     }
+
+    // The search keeps its properties, also after its next checkpoint.
+    if found.version < 8 {
+        identity.version = 7;
+    }
+    if lacks_crashes {
+        return Ok(None);
+    }
+
     let ((mode, steps), rest) = match found.version {
         1 => ((Mode::Plain, None), rest),
         _ => postcard::take_from_bytes(rest).map_err(|_| damaged())?,
@@ -375,7 +417,7 @@ fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option
         postcard::take_from_bytes(rest).map_err(|_| damaged())?;
     let last =
         tables.map(|tables| Checkpoint { tables, steps, version: found.version, search: search.to_vec() });
-    Ok((Plan { mode, difference }, last))
+    Ok(Some((Plan { mode, difference }, last)))
 }
 
 impl Identity {
@@ -387,11 +429,12 @@ impl Identity {
             hash.update(&start.encode().unwrap_or_default());
         }
         let capacity = settings.capacity.map(|capacity| format!(", capacity {}", capacity.messages));
+        let crashes = if has_more_crashes(&starts[0], settings) { MORE_CRASHES } else { "" };
         Self {
             version: VERSION,
             program: 0,
             starts: hash.digest(),
-            settings: settings_text(settings, reduce) + &capacity.unwrap_or_default(),
+            settings: settings_text(settings, reduce) + &capacity.unwrap_or_default() + crashes,
         }
     }
 
@@ -408,6 +451,15 @@ impl Identity {
         };
         Some(difference.to_owned())
     }
+}
+
+/// Returns whether a search has crashes that versions before 8 lacked: before a send, before the first write of an `init`, or at an open
+/// choice while it looks for deadlocks.
+fn has_more_crashes(start: &State, settings: &Config) -> bool {
+    let chooses = start.locals.iter().any(|local| local.node.may_choose());
+    let is_in_init = start.depth() == 0 && !start.init_crashes(settings).is_empty();
+    settings.faults.can_crash(start)
+        && (settings.crash_points == CrashPoints::All || is_in_init || chooses && settings.stuck.is_some())
 }
 
 /// Encodes the settings that must not change when a search is resumed. Stored checkpoints have these bytes, including the

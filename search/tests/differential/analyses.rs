@@ -120,6 +120,10 @@ fn traps_are_counted_as_by_the_enumerator() {
     let mut tally = Tally::default();
     let is_sample = systems(250, 400, |seed| {
         let (mut case, question) = draw(seed);
+        // Liveness then has further crashes, so `runs` compares the traps of such a system.
+        if case.with_all_crashes().worlds.len() > case.graph.worlds.len() {
+            return tally.count("other states for liveness");
+        }
         let dice = &mut Dice::new(seed);
         let goal = (0..128).filter(|_| dice.once_in(2)).map(|summary| 1 << summary).sum();
         let predicate = Claim::Among(goal).predicate(case.setup.program, "goal");

@@ -1,5 +1,6 @@
 //! A random system that is small enough to enumerate, with its graph and its start for the engine.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use search::{Query, State, Trace};
@@ -19,6 +20,7 @@ pub(super) struct Case {
     pub(super) prune: Option<Claim>,
     /// The graph for safety. It continues past the assumption and the prune.
     pub(super) graph: Graph,
+    with_all_crashes: OnceCell<Graph>,
     pub(super) starts: Vec<State>,
     /// The depth and the number of each start in the graph.
     pub(super) start_depths: Vec<(u32, usize)>,
@@ -115,7 +117,22 @@ impl Case {
         // Each crash in an `init` is an event.
         let start_depths =
             (0..graph.starts).map(|start| (graph.worlds[start].crashes.into(), start)).collect();
-        Self { seed, setup, excluded, prune, graph, starts, start_depths }
+        Self { seed, setup, excluded, prune, graph, with_all_crashes: OnceCell::new(), starts, start_depths }
+    }
+
+    /// Returns the graph that also has the crashes for which a loss stands in.
+    pub(super) fn with_all_crashes(&self) -> &Graph {
+        if self.setup.crashes == 0 {
+            return &self.graph;
+        }
+
+        self.with_all_crashes.get_or_init(|| {
+            let starts = match self.starts[0].depth() {
+                0 => Enumerator::new(&self.setup, Semantics::Events).starts(),
+                _ => self.graph.worlds[..self.graph.starts].to_vec(),
+            };
+            Graph::from(starts, &self.setup, Semantics::Events, usize::MAX).unwrap()
+        })
     }
 
     pub(super) fn has(&self, feature: Feature) -> bool {
@@ -150,19 +167,24 @@ impl Case {
     /// Replays a trace, and checks that it is a path of the graph. Returns the engine's states, and those of the graph in which the path
     /// may end: the events of clients need not correspond one to one.
     pub(super) fn follow(&self, trace: &Trace) -> (Vec<State>, BTreeSet<usize>) {
+        self.follow_in(&self.graph, trace)
+    }
+
+    /// Does the same in another graph of its events.
+    pub(super) fn follow_in(&self, graph: &Graph, trace: &Trace) -> (Vec<State>, BTreeSet<usize>) {
         let states = search::replay(trace, &self.setup.settings().delivery).unwrap();
         let events: Vec<Event> = trace.events.iter().map(Event::of).collect();
         let is_in_init = |(event, before): &(&Event, &State)| {
             event.input == Input::Restart && before.local(event.node.into()).up
         };
         let first = events.iter().zip(&states).take_while(is_in_init).count();
-        let worlds = &self.graph.worlds;
+        let worlds = &graph.worlds;
         let after = |from: &BTreeSet<usize>, wanted: &dyn Fn(Event) -> bool| -> BTreeSet<usize> {
-            let edges = from.iter().flat_map(|state| &self.graph.edges[*state]);
+            let edges = from.iter().flat_map(|state| &graph.edges[*state]);
             edges.filter(|(step, _)| wanted(step.event)).map(|(_, to)| *to).collect()
         };
         let mut ends: BTreeSet<usize> =
-            (0..self.graph.starts).filter(|start| usize::from(worlds[*start].crashes) == first).collect();
+            (0..graph.starts).filter(|start| usize::from(worlds[*start].crashes) == first).collect();
         for (place, state) in states.iter().enumerate().skip(first) {
             if place > first && events[place - 1].node < FIRST_CLIENT {
                 ends = after(&ends, &|event| event == events[place - 1]);

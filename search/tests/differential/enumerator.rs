@@ -26,7 +26,8 @@ pub(super) enum Input {
 pub(super) enum Cut {
     /// A call of `persist`, from 0.
     Persist(usize),
-    Send,
+    /// A message, from 0.
+    Send(usize),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,6 +115,13 @@ impl World {
         !self.owed.is_empty()
     }
 
+    /// Returns the nodes and the network, without the order of timers.
+    pub(super) fn substance(&self) -> ([Local; NODES], &[Message]) {
+        let mut nodes = self.nodes.clone();
+        nodes.iter_mut().for_each(|local| local.timers.sort_unstable());
+        (nodes, &self.network)
+    }
+
     /// Returns whether some `init` waits for a choice.
     pub(super) fn is_starting(&self) -> bool {
         self.nodes.iter().flat_map(|local| &local.open).any(|open| open.input == Input::Init)
@@ -132,6 +140,8 @@ pub(super) struct Step {
     pub(super) is_duplicate: bool,
     /// Whether it changes a node or the network.
     pub(super) changes: bool,
+    /// Whether it changes more of them than the order of timers.
+    pub(super) moves: bool,
     /// Whether its handler panics in the fragile variant of the system.
     pub(super) panics: bool,
     pub(super) sent: Vec<Message>,
@@ -149,6 +159,8 @@ impl Step {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Semantics {
     /// A choice is an event, and a lost message is one that has not arrived.
+    Events,
+    /// The same without the crashes for which a loss stands in.
     Safety,
     /// A handler with all its choices is one step, and so is a loss. Every debt is kept until its message arrives or is lost.
     /// Histories play no part.
@@ -208,7 +220,7 @@ impl<'a> Enumerator<'a> {
             has_stale_read: false,
         }];
         // An `init` that chooses ends with its last choice, and time may pass before that.
-        let is_liveness = self.semantics != Semantics::Safety;
+        let is_liveness = self.is_of_liveness();
         let is_late = |node: u8| is_liveness && program.chooses_in_init(node);
         let mut nodes: Vec<u8> = program.nodes().filter(|node| Some(*node) != asleep).collect();
         nodes.sort_by_key(|node| is_late(*node));
@@ -231,9 +243,7 @@ impl<'a> Enumerator<'a> {
                     let step = step(node, Input::Choice(*option), false);
                     self.run(step, world.clone(), open.input, &[&open.picks[..], &[*option]].concat());
                 }
-                if self.setup.links != Links::ReliableFifo || !matches!(open.input, Input::Message(_)) {
-                    self.crash(step(node, Input::Crash, true), world, Input::Crash);
-                }
+                self.crash(step(node, Input::Crash, true), world, Input::Crash);
             } else if let Some(fields) = local.fields {
                 self.deliver(world, node);
                 self.fire(world, node, fields);
@@ -263,6 +273,7 @@ impl<'a> Enumerator<'a> {
         }
         for (step, next) in &mut found {
             step.changes = next.nodes != world.nodes || next.network != world.network;
+            step.moves = step.changes && next.substance() != world.substance();
             self.elapse(next);
         }
         found
@@ -273,8 +284,12 @@ impl<'a> Enumerator<'a> {
         losses
     }
 
+    fn is_of_liveness(&self) -> bool {
+        matches!(self.semantics, Semantics::Liveness { .. })
+    }
+
     fn keeps_debts(&self) -> bool {
-        self.setup.links == Links::Duplicating && self.semantics != Semantics::Safety
+        self.setup.links == Links::Duplicating && self.is_of_liveness()
     }
 
     fn elapse(&self, world: &mut World) {
@@ -294,7 +309,7 @@ impl<'a> Enumerator<'a> {
             let removed = match self.setup.links {
                 _ if from != to && switch == Some(&false) => continue,
                 // A later copy only drops more messages, which matters for liveness alone.
-                Links::Fifo if !is_copy || self.semantics != Semantics::Safety => head..place + 1,
+                Links::Fifo if !is_copy || self.is_of_liveness() => head..place + 1,
                 Links::ReliableFifo if place == head => place..place + 1,
                 Links::AtMostOnce if !is_copy => place..place + 1,
                 Links::Duplicating => 0..0,
@@ -380,13 +395,11 @@ impl<'a> Enumerator<'a> {
         });
         if let Some(effects) = effects {
             self.apply(step, world, input, fields, effects);
-        } else if self.semantics == Semantics::Safety {
+        } else if !self.is_of_liveness() {
             world.local_mut(node).open = Some(Box::new(Open { input, picks: picks.to_vec(), options }));
             self.found.push((step, world));
         } else {
-            if input == Input::Init {
-                self.crash(step.clone(), &world, input);
-            }
+            self.crash(Step { event: Event::new(node, Input::Crash), ..step.clone() }, &world, input);
             for option in options {
                 self.run(step.clone(), world.clone(), input, &[picks, &[option]].concat());
             }
@@ -410,8 +423,11 @@ impl<'a> Enumerator<'a> {
         let mut persists = 0;
         let mut has_saved = false;
         let cut = |step: &Step, cut| Step { event: Event { cut: Some(cut), ..step.event }, ..step.clone() };
-        for (place, effect) in effects.iter().enumerate() {
-            match *effect {
+
+        // "A node can crash inside any handler, just before a send or a call of `persist`."
+        let is_anywhere = self.semantics != Semantics::Safety || self.setup.links == Links::ReliableFifo;
+        for effect in effects {
+            match effect {
                 Effect::Set(timer) => new.push(timer),
                 Effect::Cancel(value) => {
                     new.retain(|timer| timer.value != value);
@@ -419,8 +435,8 @@ impl<'a> Enumerator<'a> {
                         .extend(kept.extract_if(.., |at| old[*at].value == value).map(|at| old[at]));
                 }
                 Effect::Send(to, body) => {
-                    if self.losses().is_some() {
-                        self.crash(cut(&step, Cut::Send), &world, input);
+                    if is_anywhere {
+                        self.crash(cut(&step, Cut::Send(step.sent.len())), &world, input);
                     }
                     let body = match body {
                         Body::Note(value) if to != node => Body::Note(self.setup.program.decoded(value)),
@@ -440,17 +456,9 @@ impl<'a> Enumerator<'a> {
                 }
                 Effect::Persist(value) => {
                     let durable = Some(self.setup.program.decoded(value));
-                    let mut later = effects[place + 1..].iter();
-                    let next = later.find(|it| matches!(it, Effect::Send(..) | Effect::Persist(_)));
-                    let cuts_send = matches!(next, Some(Effect::Send(..)));
-                    if has_saved || !step.sent.is_empty() {
-                        if durable != world.local(node).durable
-                            || cuts_send && self.setup.links == Links::ReliableFifo
-                        {
-                            self.crash(cut(&step, Cut::Persist(persists)), &world, input);
-                        } else if cuts_send && self.semantics == (Semantics::Liveness { losses: None }) {
-                            self.crash(cut(&step, Cut::Send), &world, input);
-                        }
+                    let has_begun = has_saved || !step.sent.is_empty() || step.event.input == Input::Init;
+                    if is_anywhere || has_begun && durable != world.local(node).durable {
+                        self.crash(cut(&step, Cut::Persist(persists)), &world, input);
                     }
                     has_saved |= durable != saved;
                     persists += 1;
@@ -495,7 +503,7 @@ impl<'a> Enumerator<'a> {
         let program = self.setup.program;
         let node = step.event.node;
         let before = world.local(node).fields;
-        let has = |feature| self.semantics == Semantics::Safety && program.has(feature);
+        let has = |feature| !self.is_of_liveness() && program.has(feature);
         if has(Feature::History) && node < FIRST_CLIENT && (input != Input::Init || fields.is_none()) {
             let (received, fired) = match input {
                 Input::Message(message) => (Some(message), None),
@@ -532,6 +540,7 @@ fn step(node: u8, input: Input, is_fault: bool) -> Step {
         is_optional: false,
         is_duplicate: false,
         changes: false,
+        moves: false,
         panics: false,
         sent: Vec::new(),
         cancelled: Vec::new(),

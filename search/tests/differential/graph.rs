@@ -77,9 +77,29 @@ impl Graph {
         Some(graph)
     }
 
-    /// Returns whether only faults, duplicates and optional actions can lead to a change of a state. A handler that chooses counts as a whole.
+    /// Returns whether a state is a deadlock: "no event changes anything but the order of timers, now or after such a change". Faults,
+    /// duplicates and optional actions need not happen, and a handler that chooses counts as a whole.
     pub(super) fn is_at_rest(&self, state: usize) -> bool {
+        let origin = self.worlds[state].substance();
+        self.stays_among(state, |step| step.moves, |world| world.substance() == origin)
+    }
+
+    /// Returns whether not even the order of timers can change. The search for violations finds only these deadlocks.
+    pub(super) fn stands_still(&self, state: usize) -> bool {
         let origin = &self.worlds[state];
+        self.stays_among(
+            state,
+            |step| step.changes,
+            |it| it.nodes == origin.nodes && it.network == origin.network,
+        )
+    }
+
+    fn stays_among(
+        &self,
+        state: usize,
+        leaves: fn(&Step) -> bool,
+        is_among: impl Fn(&World) -> bool,
+    ) -> bool {
         let mut open = vec![(state, None)];
         let mut seen = AHashSet::from([state]);
         while let Some((state, chooser)) = open.pop() {
@@ -90,16 +110,20 @@ impl Graph {
                     && event.input != Input::Loss
                     && chooser.is_none_or(|it| it == event.node)
             };
-            if self.untimely[state].iter().any(|step| counts(step) && step.changes) {
+            if self.untimely[state].iter().any(|step| counts(step) && leaves(step)) {
                 return false;
             }
+
+            let here = &self.worlds[state];
             for (step, to) in self.edges[state].iter().filter(|(step, _)| counts(step)) {
                 let next = &self.worlds[*to];
                 if next.local(step.event.node).open.is_some() {
                     open.push((*to, Some(step.event.node)));
-                } else if next.nodes != origin.nodes || next.network != origin.network {
+                } else if !is_among(next) {
                     return false;
-                } else if next.has_debts() && seen.insert(*to) {
+                } else if (next.has_debts() || chooser.is_none() && next.nodes != here.nodes)
+                    && seen.insert(*to)
+                {
                     open.push((*to, None));
                 }
             }

@@ -151,14 +151,28 @@ impl<'a> Judge<'a> {
         demands: &Demands,
     ) -> Vec<Vec<usize>> {
         let mut fair = Vec::new();
-        let mut open = vec![self.waiting(property, goal)];
-        open[0].retain(|state| !self.pruned[*state]);
-        while let Some(states) = open.pop() {
+        let mut waiting = self.waiting(property, goal);
+        waiting.retain(|state| !self.pruned[*state]);
+
+        // Some states, with the messages that a run among them does not send forever.
+        let mut open = vec![(waiting, BTreeSet::new())];
+        while let Some((states, old)) = open.pop() {
+            let usable: Usable<'_> =
+                &|step| usable(step) && !matches!(step.event.input, Input::Message(it) if old.contains(&it));
             for mut component in self.components(&states, usable) {
                 if component.iter().all(|state| goal >> self.summaries[*state] & 1 == 1) {
                     continue;
                 }
-                let turns = self.turns(&self.steps_within(&component, usable));
+
+                // "A message arrives again and again only if it is sent again and again."
+                let steps = self.steps_within(&component, usable);
+                let unsent = unsent(&steps);
+                if !unsent.is_empty() {
+                    open.push((component, &old | &unsent));
+                    continue;
+                }
+
+                let turns = turns(&steps);
                 let is_neglected = |event: &Event| {
                     let is_timer = matches!(event.input, Input::Timer(_));
                     !turns.contains(event)
@@ -172,7 +186,7 @@ impl<'a> Judge<'a> {
                 if rest.len() == component.len() {
                     fair.push(std::mem::take(&mut component));
                 } else if !rest.is_empty() {
-                    open.push(rest);
+                    open.push((rest, old.clone()));
                 }
             }
         }
@@ -185,24 +199,6 @@ impl<'a> Judge<'a> {
         let inner =
             edges.filter(|(step, to)| !step.is_fault && usable(step) && states.binary_search(to).is_ok());
         inner.map(|(step, _)| step).collect()
-    }
-
-    /// Returns the events that have their turn in a cycle of these steps: they happen, or are timers that a fresh step cancels.
-    fn turns(&self, steps: &[&Step]) -> BTreeSet<Event> {
-        let mut fresh = steps.to_vec();
-        let may_duplicate = !self.graph.worlds[0].consumes;
-        loop {
-            let count = fresh.len();
-            let sent: BTreeSet<Message> = fresh.iter().flat_map(|step| step.sent.iter().copied()).collect();
-            fresh.retain(|step| !matches!(step.event.input, Input::Message(it) if may_duplicate && !sent.contains(&it)));
-            if fresh.len() == count {
-                break;
-            }
-        }
-        let cancelled = fresh.iter().flat_map(|step| {
-            step.cancelled.iter().map(|timer| Event::new(step.event.node, Input::Timer(*timer)))
-        });
-        steps.iter().map(|step| step.event).chain(cancelled).collect()
     }
 
     /// Returns the strongly connected components of some states, each sorted, by Kosaraju's algorithm.
@@ -234,9 +230,27 @@ impl<'a> Judge<'a> {
     }
 }
 
+/// Returns the messages that some steps deliver, and none of them sends.
+fn unsent(steps: &[&Step]) -> BTreeSet<Message> {
+    let sent: BTreeSet<Message> = steps.iter().flat_map(|step| step.sent.iter().copied()).collect();
+    let delivered = steps.iter().filter_map(|step| match step.event.input {
+        Input::Message(message) => Some(message),
+        _ => None,
+    });
+    delivered.filter(|message| !sent.contains(message)).collect()
+}
+
+/// Returns the events that have their turn in a cycle of these steps: they happen, or are timers that a step cancels.
+fn turns(steps: &[&Step]) -> BTreeSet<Event> {
+    let cancelled = steps.iter().flat_map(|step| {
+        step.cancelled.iter().map(|timer| Event::new(step.event.node, Input::Timer(*timer)))
+    });
+    steps.iter().map(|step| step.event).chain(cancelled).collect()
+}
+
 fn hindered(graph: &Graph, visited: &[bool]) -> Vec<bool> {
     let changes =
-        |state: usize| graph.edges[state].iter().filter(|(step, _)| step.is_certain() && step.changes);
+        |state: usize| graph.edges[state].iter().filter(|(step, _)| step.is_certain() && step.moves);
     let mut waits =
         Vec::from_iter((0..visited.len()).map(|state| changes(state).all(|(_, to)| !visited[*to])));
     confine(graph, &mut waits, |step, to| step.is_certain() && visited[to]);

@@ -295,7 +295,11 @@ impl Event {
             testing::Event::Restart { .. } => Input::Restart,
             testing::Event::Crash { during: None, .. } => Input::Crash,
             testing::Event::Crash { during: Some(during), .. } => {
-                return Self { cut: Some(Cut::Persist(during.persist)), ..Self::of(&during.event) };
+                let cut = match during.before {
+                    testing::CrashPoint::Persist(number) => Cut::Persist(number),
+                    testing::CrashPoint::Send(number) => Cut::Send(number),
+                };
+                return Self { cut: Some(cut), ..Self::of(&during.event) };
             }
             testing::Event::Fire { timer: entry, .. } => match entry.timer.get::<u8>() {
                 Some(value) if entry.is_choice() => Input::Choice(*value),

@@ -293,7 +293,7 @@ impl Comparison<'_> {
             );
         };
         let _doing = Doing(&|| format!("{report}\n{:#?}", trace.events));
-        let (states, ends) = case.follow(trace);
+        let (states, ends) = case.follow_in(case.with_all_crashes(), trace);
         let last = states.last().unwrap();
         let sight = last.view().sight();
         let is_end = |state: &usize| judge.graph.worlds[*state].sight() == sight;
@@ -310,7 +310,7 @@ impl Comparison<'_> {
             }
             (Verdict::Stuck { .. }, Property::NoDeadlock) => {
                 let mut deadlocks = judge.among(!goal).filter(|state| judge.graph.is_at_rest(*state));
-                let rests = ends.iter().any(|end| case.graph.is_at_rest(*end))
+                let rests = ends.iter().any(|end| case.with_all_crashes().stands_still(*end))
                     && goal >> last.view().summary() & 1 == 0;
                 return assert!(rests || deadlocks.any(|state| is_end(&state)), "it is not a deadlock");
             }
@@ -339,7 +339,7 @@ impl Comparison<'_> {
             let moves = cycle.iter().any(|state| !judge.graph.is_at_rest(*state));
             // A node whose lease is overdue stays paused if its timers are off. That stops a run, but is not a deadlock.
             let is_paused =
-                !judge.graph.untimely[cycle[0]].is_empty() && steps.iter().all(|step| !step.changes);
+                !judge.graph.untimely[cycle[0]].is_empty() && steps.iter().all(|step| !step.moves);
             if round == 0 {
                 rests || is_paused
             } else {
@@ -349,7 +349,7 @@ impl Comparison<'_> {
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");
         // A replay keeps the lost messages, also those that a FIFO link drops before an equal one.
         let verdict = report.results.verdict.to_string();
-        let has_loss = verdict.contains(" is lost ") || verdict.contains(" comes before ");
+        let has_loss = verdict.contains(" is lost ");
         assert!(
             losses.is_some() || has_loss || states[begin].is_same_state(last),
             "the round does not close"

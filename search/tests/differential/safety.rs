@@ -6,7 +6,7 @@ use search_tests::dice::Dice;
 
 use super::case::Case;
 use super::claims::{Claim, Observable};
-use super::enumerator::{Input, Step, World};
+use super::enumerator::{Step, World};
 use super::generator::Feature;
 use super::program::Program;
 
@@ -145,7 +145,7 @@ impl Question {
     pub(super) fn is_deadlock(&self, case: &Case, state: usize) -> bool {
         let may_end = |end: &Claim| end.holds(case.setup.program, &case.graph.worlds[state]);
         self.ends.as_ref().is_some_and(|ends| !ends.iter().any(may_end))
-            && case.graph.is_at_rest(state)
+            && case.graph.stands_still(state)
             && !case.graph.edges[state].iter().any(|(step, _)| self.is_fragile && step.panics)
     }
 
@@ -160,13 +160,10 @@ impl Question {
     }
 
     /// Returns whether a search takes a step of the graph.
-    pub(super) fn takes(&self, case: &Case, state: usize, step: &Step) -> bool {
-        let open = &case.graph.worlds[state].local(step.event.node).open;
-        let ends_choice =
-            step.event.input == Input::Crash && open.as_ref().is_some_and(|it| it.input != Input::Init);
+    pub(super) fn takes(&self, case: &Case, step: &Step) -> bool {
         // A crash in `recover` may change nothing but the budgets, which no safety property can need.
         let is_futile = step.event.is_crash() && !step.changes && !case.setup.program.has(Feature::History);
-        if self.ends.is_some() { !ends_choice } else { !is_futile }
+        self.ends.is_some() || !is_futile
     }
 
     /// Searches the graph level by level.
@@ -194,8 +191,7 @@ impl Question {
             if self.is_deadlock(case, state) {
                 answer.note(&[Finding::Deadlock], depth + 1);
             }
-            for (step, to) in case.graph.edges[state].iter().filter(|(step, _)| self.takes(case, state, step))
-            {
+            for (step, to) in case.graph.edges[state].iter().filter(|(step, _)| self.takes(case, step)) {
                 if self.is_fragile && step.panics {
                     answer.note(&[Finding::Panic], depth + 1);
                     continue;

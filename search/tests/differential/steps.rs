@@ -72,8 +72,28 @@ fn predicates_see_each_state_and_each_step_once() {
             start.events(&settings.delivery).into_iter().chain(faults).map(|event| Event::of(&event));
         let offered: BTreeSet<Event> =
             offered.filter(|it| case.setup.crashes > 0 || !it.is_crash()).collect();
-        assert_eq!(offered, edges[0].iter().map(|(step, _)| step.event).collect());
+        assert_eq!(offered, case.with_all_crashes().edges[0].iter().map(|(step, _)| step.event).collect());
     });
+}
+
+#[test]
+fn lost_messages_stand_in_for_the_crashes_that_a_search_skips() {
+    let mut tally = Tally::default();
+    let is_sample = systems(300, 600, |seed| {
+        let case = Case::draw(seed, &[ReliableFifo, Clients, History, Assumption, Prune]);
+        let seen = Arc::new(Mutex::new(BTreeSet::new()));
+        let noted = Arc::clone(&seen);
+        let settings = case.setup.settings().invariant(Predicate::holds("noted", move |view| {
+            noted.lock().unwrap().insert(view.sight());
+            true
+        }));
+        assert_eq!(search::bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
+
+        let worlds = &case.with_all_crashes().worlds;
+        assert_eq!(*seen.lock().unwrap(), worlds.iter().map(Observable::sight).collect());
+        tally.count(if worlds.len() > case.graph.worlds.len() { "skips states" } else { "skips none" });
+    });
+    tally.require(is_sample, &["skips states", "skips none"]);
 }
 
 /// A walk ends before its greatest depth only at a pruned state, or if nothing can change any more.

@@ -306,14 +306,14 @@ literals! {
     framework::linearizability::Operation<(), ()> { client, command, invoked_at, end }
     framework::linearizability::MonitorStep { residual, outcome }
     framework::testing::Envelope { from, to, message }
-    framework::testing::Interrupted { event, persist }
+    framework::testing::Interrupted { event, before }
     framework::testing::HandlerFault { node, node_type, handler, problem }
     framework::testing::Exchange { at, client, message, is_request }
     framework::testing::LabOption { name, help, default }
     framework::testing::LabOptions { servers, clients, workload, seed, own }
     framework::testing::Scenario { system, invariants, step_invariants, monitors, goals }
     framework::testing::Summary { fields, ready }
-    framework::testing::During<'static> { stimulus, persist }
+    framework::testing::During<'static> { stimulus, before }
     framework::testing::Unsaved { sent, persisted }
     framework::testing::Blame { node, field }
     framework::testing::Step<'static> { before, event, after }
@@ -398,7 +398,7 @@ literals! {
     trace::file::NodeState { fields, timers, durable, up }
     trace::file::Start { nodes, network, lost, truth, encoded }
     trace::file::Encoded { nodes, network }
-    trace::file::Interrupted { event, persist }
+    trace::file::Interrupted { event, before }
     trace::file::Step { event, after, sent, lost, fault, log, truth }
     trace::model::People<'static> { notes, marks, view }
     trace::model::cause::Link { step, via }

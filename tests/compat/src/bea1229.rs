@@ -148,7 +148,7 @@ methods! {
     framework::testing::LabOptions { commands, quoted }
     framework::testing::Summary { of_fields }
     framework::testing::Links { consume, keep_order, name }
-    framework::testing::Local { action, actions, cancelled, encode, encode_into, handle, handle_and_count,
+    framework::testing::Local { action, actions, cancelled, encode, encode_into, handle,
         handle_unsaved, is_choosing, new, new_down, node_bytes, rebuild, shares_budget, spent, suspended,
         with_node }
     framework::testing::System { add_action, add_any, add_down, is_down, is_empty, len, links, new, nodes,

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use format::Judgement;
-use framework::testing::Event;
+use framework::testing::{CrashPoint, Event};
 use search::{PathCursor, Results, Settings, State, StepOutcome, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -121,9 +121,10 @@ fn key(event: &Event) -> String {
             format!("fire {node} {least} {most} {}", hex(timer.timer.bytes()))
         }
         Event::Crash { node, during: None } => format!("crash {node}"),
-        Event::Crash { during: Some(interrupted), .. } => {
-            format!("crash {} {}", interrupted.persist, key(&interrupted.event))
-        }
+        Event::Crash { during: Some(interrupted), .. } => match interrupted.before {
+            CrashPoint::Persist(number) => format!("crash {number} {}", key(&interrupted.event)),
+            CrashPoint::Send(number) => format!("crash before send {number} {}", key(&interrupted.event)),
+        },
         Event::Restart { node } => format!("restart {node}"),
     }
 }

@@ -21,7 +21,8 @@ use crate::report::{Report, UNNAMED};
 
 type Build = Rc<dyn Fn(&Host) -> Model>;
 
-/// A search that passes if it visits every state, finds no failure, and reaches each goal of the model.
+/// A search that passes if it visits every state, finds no failure, and reaches each goal of the model, and if every property has had
+/// something to decide.
 ///
 /// It is breadth-first by default. Without a limit, it stops after 3 million states, and then tries [`auto`](Self::auto) for about as long. It runs in the test's process,
 /// so a handler that aborts or overflows its stack ends the test binary; the command `search` reports those with a trace.
@@ -65,8 +66,6 @@ pub struct Check {
     job: Job,
     foreign: Option<(Identity, Build)>,
     systems: Rc<[Prepared]>,
-    /// The warnings about the options of its protocol.
-    warnings: Vec<String>,
     names: Names,
 }
 
@@ -120,7 +119,6 @@ impl Check {
             job: Job::new(model.into_setup()),
             foreign: None,
             systems: Rc::default(),
-            warnings: Vec::new(),
             names: Names::AsWritten,
         }
     }
@@ -132,17 +130,16 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the protocol rejects the options.
+    /// When the protocol rejects the options, or lacks one of them.
     #[track_caller]
     pub fn of(protocol: &dyn Lab, mut options: LabOptions) -> Self {
         let given = options.clone();
         let known = Vec::from_iter(protocol.options().iter().map(|option| option.name));
         let is_known =
             |name: &str| known.contains(&name) || [shell::LINKS_OPTION, shell::DRIFT_OPTION].contains(&name);
-        let unknown = given.own.keys().filter(|name| !is_known(name));
-        let warnings = unknown
-            .map(|name| format!("`{}` has no option `{name}`; its options are {known:?}", protocol.name()))
-            .collect();
+        if let Some(name) = given.own.keys().find(|name| !is_known(name)) {
+            panic!("`{}` has no option `{name}`; its options are {known:?}", protocol.name());
+        }
         for option in protocol.options() {
             options.own.entry(option.name.to_owned()).or_insert_with(|| option.default.to_owned());
         }
@@ -157,7 +154,6 @@ impl Check {
             job: Job::of(protocol, options, setup),
             foreign: None,
             systems,
-            warnings,
             names: Names::of_lab(protocol),
         }
     }
@@ -179,7 +175,8 @@ impl Check {
         self.with(SearchOption::Drift(drift))
     }
 
-    /// Allows this many crashes, and as many restarts unless [`restarts`](Self::restarts) says otherwise.
+    /// Allows this many crashes, and as many restarts unless [`restarts`](Self::restarts) says otherwise. Without this call, a check
+    /// that passes is repeated with one crash among the nodes that have persisted anything.
     pub fn crashes(self, count: u16) -> Self {
         self.with(SearchOption::Crashes(count))
     }
@@ -189,7 +186,8 @@ impl Check {
         self.with(SearchOption::Restarts(count))
     }
 
-    /// Lets only these nodes have the [`crashes`](Self::crashes), which may include clients. By default, all nodes except clients may.
+    /// Lets only these nodes have the [`crashes`](Self::crashes), or else one crash. They may include clients. By default, all
+    /// nodes except clients may crash.
     pub fn crashing(mut self, nodes: impl IntoIterator<Item = Address>) -> Self {
         self.job.crashing.get_or_insert_default().extend(nodes);
         self
@@ -232,8 +230,8 @@ impl Check {
         self.with(SearchOption::KeepGoing)
     }
 
-    /// Fails on a [suspicious](search::Omission::is_suspicious) omission, such as an invariant that applies to nothing. Otherwise a pass
-    /// only mentions it. It also fails at a `todo!` in a generated system, which is otherwise skipped.
+    /// Also fails on a warning that the check was [weaker than asked](search::Omission::is_weakening), such as a liveness property that an
+    /// accepted bound leaves open.
     pub fn strict(self) -> Self {
         self.with(SearchOption::Strict)
     }
@@ -243,8 +241,8 @@ impl Check {
         self.with(SearchOption::Verbose)
     }
 
-    /// Also fails on a deadlock: a state that no event changes, and in which the model may not [end](Model::ends_when). By default, it
-    /// may end wherever a goal holds.
+    /// Also fails on a deadlock: a state that no event changes, and in which the model may not [end](Model::ends_when). A model
+    /// that says where it ends needs no such call. Any other may end where its goals hold.
     pub fn deadlock(self) -> Self {
         self.with(SearchOption::Stuck)
     }
@@ -279,7 +277,7 @@ impl Check {
         self.for_each_goal(SearchOption::EventuallyAlways)
     }
 
-    /// Lets the checks of deadlock and liveness lose this many messages, and crash a node between two sends.
+    /// Lets the checks of deadlock and liveness lose this many messages. The default is 1, on links that can lose any.
     pub fn lose(self, messages: u16) -> Self {
         self.with(SearchOption::Lose(messages))
     }
@@ -432,7 +430,6 @@ impl Check {
             Err(error) => panic!("{error}"),
         };
 
-        answer.report.warnings.append(&mut self.warnings);
         answer.record_names(self.names);
         let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods, self.names);
         for note in foreign.map(|foreign| foreign.notes.into_inner()).unwrap_or_default() {

@@ -36,7 +36,7 @@ impl Generator for Systems<'_> {
     }
 
     fn skips_unwritten(&self) -> bool {
-        !self.job.query.strict
+        false
     }
 
     fn describe(&self, job: &mut Job, _: &Query) -> String {

@@ -155,10 +155,10 @@ impl Model {
         self
     }
 
-    /// Says where an execution may stop, such as "no request is waiting". [`Check::deadlock`](crate::Check::deadlock) reports one that stops
-    /// anywhere else. After several calls, any of their predicates is enough.
+    /// Says where an execution may stop, such as "no request is waiting". A check reports one that stops anywhere else as a
+    /// deadlock. After several calls, any of their predicates is enough.
     ///
-    /// Without it, an execution may stop wherever a [goal](Self::goal) holds. The goal "a request was served" would then hide a
+    /// Without it, [`Check::deadlock`](crate::Check::deadlock) lets an execution stop where the [goals](Self::goal) hold. The goal "a request was served" would then hide a
     /// deadlock at the second request.
     pub fn ends_when(mut self, end: Predicate) -> Self {
         self.requirements.end = Some(match &self.requirements.end {

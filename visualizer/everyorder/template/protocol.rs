@@ -92,4 +92,4 @@ fn model(options: &Options) -> Result<Model, String> {
     Ok(model.invariant(Predicate::for_each_pair("mutual exclusion", exclusive)).goal(done))
 }
 
-pub(crate) const PROTOCOL: Protocol = Protocol::new("lock", model).strict();
+pub(crate) const PROTOCOL: Protocol = Protocol::new("lock", model);

@@ -17,7 +17,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Serialize, Serializer};
-use trace::file::{self, Happening, MessageId, NodeState};
+use trace::file::{self, CrashPoint, Happening, MessageId, NodeState};
 use trace::model::Model;
 use trace::values::{Entry, ValueId, Values};
 
@@ -204,6 +204,7 @@ enum Action<'a> {
     Timer { node: &'a str, timer: Timer<'a> },
     Crash { node: &'a str },
     CrashDuring { node: &'a str, event: Box<Action<'a>>, persist: Special<String> },
+    CrashBeforeSend { node: &'a str, event: Box<Action<'a>>, send: Special<String> },
     Restart { node: &'a str },
 }
 
@@ -213,11 +214,13 @@ impl<'a> Action<'a> {
             Happening::Deliver { message } => Self::Deliver(Message::of(model, *message)),
             Happening::Timer { node, timer } => Self::Timer { node, timer: Timer::of(model, timer) },
             Happening::Crash { node, during: None } => Self::Crash { node },
-            Happening::Crash { node, during: Some(during) } => Self::CrashDuring {
-                node,
-                event: Box::new(Self::of(model, &during.event)),
-                persist: int(during.persist),
-            },
+            Happening::Crash { node, during: Some(during) } => {
+                let event = Box::new(Self::of(model, &during.event));
+                match during.before {
+                    CrashPoint::Persist(number) => Self::CrashDuring { node, event, persist: int(number) },
+                    CrashPoint::Send(number) => Self::CrashBeforeSend { node, event, send: int(number) },
+                }
+            }
             Happening::Restart { node } => Self::Restart { node },
         }
     }

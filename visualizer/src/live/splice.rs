@@ -61,7 +61,7 @@ impl<'a> Splice<'a> {
                 node: node.clone(),
                 during: during.as_ref().map(|interrupted| Interrupted {
                     event: Box::new(self.happening(&interrupted.event)),
-                    persist: interrupted.persist,
+                    before: interrupted.before,
                 }),
             },
             Happening::Restart { node } => Happening::Restart { node: node.clone() },

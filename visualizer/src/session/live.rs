@@ -1,6 +1,6 @@
 //! Continuing a trace with the lab's code: events that happen, previews of events, searches from a step, other orders.
 
-use trace::file::{Happening, Interrupted, MessageId, TraceFile};
+use trace::file::{CrashPoint, Happening, Interrupted, MessageId, TraceFile};
 use trace::model::why::Why;
 use trace::model::{Model, pending};
 use trace::question::{Aim, Ask, Order, Setup};
@@ -309,7 +309,7 @@ impl Session {
                 if self.model.file().node_of(&event) != node {
                     return Err(format!("{label} is not for {node}"));
                 }
-                Some(Interrupted { event: Box::new(event), persist })
+                Some(Interrupted { event: Box::new(event), before: CrashPoint::Persist(persist) })
             }
         };
         self.take(Happening::Crash { node, during })

@@ -30,7 +30,7 @@ pub enum ExitCode {
     HandlerDied,
     /// A run can continue forever without reaching a goal of the lab.
     Livelock,
-    /// A strict search found a skipped field, or an invariant that applies to nothing.
+    /// A search found a mistake in the model, or a strict one was weaker than asked.
     Vacuous,
     /// A limit of depth, states, time or probes ended the search.
     BudgetSpent,
@@ -121,7 +121,7 @@ impl ExitCode {
             Self::PredicatePanicked => "a property's own code panicked, or killed the process",
             Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
             Self::Livelock => "livelock: a fair run never reaches a goal",
-            Self::Vacuous => "--strict found a `serde(skip)` field, or an invariant that checks nothing",
+            Self::Vacuous => "the model is mistaken: a property checks nothing, or serde skips a field",
             Self::BudgetSpent => "inconclusive: depth, state, time or random walk limit reached",
             Self::MemorySpent => "inconclusive: memory limit reached",
             Self::Canceled => "inconclusive: canceled",

@@ -427,7 +427,10 @@ impl<'a> Replay<'a> {
             return Ok(());
         }
         let node = self.players[i].address;
-        let during = Some(Interrupted { event: Box::new(last.event.clone()), persist: 0 });
+        let during = Some(Interrupted {
+            event: Box::new(last.event.clone()),
+            before: framework::model::CrashPoint::Persist(0),
+        });
         let (crash, restart) = (Event::Crash { node, during }, Event::Restart { node });
         let mut crashed = before.clone();
         let handle = |local: &mut Local, event: &Event| {
@@ -436,7 +439,7 @@ impl<'a> Replay<'a> {
             handled.ok().and_then(Result::ok).unwrap_or_default()
         };
         let sent = handle(&mut crashed, &crash);
-        if crashed.up {
+        if crashed.up || sent.is_empty() {
             return Ok(());
         }
         handle(&mut crashed, &restart);

@@ -2,6 +2,7 @@
 
 mod consistency;
 mod part;
+mod premise;
 mod rule;
 mod standard;
 #[doc(hidden)]
@@ -23,6 +24,9 @@ use crate::testing::workload::Worker;
 
 pub use consistency::sequentially_consistent;
 pub use part::Part;
+use premise::Premise;
+#[doc(hidden)]
+pub use premise::PremiseWatch;
 pub use rule::{Bearing, Breach, Execution, Rule, Symptom};
 pub use standard::{
     Quantifier, all_results_match, all_results_same, any_results_match, client_done, client_has_results,
@@ -161,6 +165,8 @@ struct Named<F: ?Sized> {
     /// The two predicates of which it is the conjunction, if it is one.
     both: Option<(Predicate, Predicate)>,
     histories: Histories,
+    /// The premises of the implications among its conjuncts.
+    premises: Vec<Arc<Premise>>,
     /// Its questions about types that a system lacked.
     unanswered: Asked,
 }
@@ -173,6 +179,7 @@ impl<F: ?Sized> Named<F> {
             parts,
             both: None,
             histories: Vec::new(),
+            premises: Vec::new(),
             unanswered: Asked::default(),
         }
     }
@@ -338,6 +345,7 @@ impl Predicate {
         let (parts, both) = (self.0.parts.clone(), self.0.both.clone());
         let named = Named::<StateCheck>::new(name, check, parts);
         Self(Arc::new(Named { both, histories: self.0.histories.clone(), ..named }))
+            .assuming(self.0.premises.clone())
     }
 
     pub(crate) fn histories(&self) -> &[Arc<dyn Any + Send + Sync>] {
@@ -347,6 +355,12 @@ impl Predicate {
     /// Notes the history variables that a new predicate reads.
     pub(crate) fn reading(mut self, histories: Histories) -> Self {
         Arc::get_mut(&mut self.0).expect("a new predicate is not shared").histories = histories;
+        self
+    }
+
+    /// Notes the premises on which a new predicate depends.
+    fn assuming(mut self, premises: Vec<Arc<Premise>>) -> Self {
+        Arc::get_mut(&mut self.0).expect("a new predicate is not shared").premises = premises;
         self
     }
 
@@ -398,6 +412,7 @@ impl Predicate {
             _ => Outcome::holds(),
         })
         .reading(self.histories().to_vec())
+        .assuming(self.0.premises.clone())
     }
 
     /// Holds where this predicate fails.
@@ -429,6 +444,7 @@ impl Predicate {
         Self(Arc::new(Named {
             both,
             histories,
+            premises: [&self.0.premises[..], &other.0.premises].concat(),
             ..Named::<StateCheck>::new(name, Box::new(check), Parts::Whole)
         }))
     }
@@ -462,10 +478,23 @@ impl Predicate {
         .reading([self.histories(), other.histories()].concat())
     }
 
-    /// Holds where this one fails or the other holds.
+    /// Holds where this one fails or the other holds. A check of such an invariant does not pass if this one never holds.
     #[must_use]
     pub fn implies(&self, other: &Self) -> Self {
-        self.not().or(other).named(format!("({} → {})", self.name(), other.name()))
+        let premise = Arc::new(Premise::new(self.name()));
+        let premises = vec![Arc::clone(&premise)];
+
+        let inner = self.clone();
+        let watched = Self::new(self.name(), move |view| {
+            let outcome = inner.check(view);
+            if outcome.holds {
+                premise.note_that_it_holds();
+            }
+            outcome
+        });
+
+        let implication = watched.reading(self.histories().to_vec()).not().or(other);
+        implication.named(format!("({} → {})", self.name(), other.name())).assuming(premises)
     }
 
     /// As [`check`](Self::check), with the predicate's name as the reason if a failure gives none.

@@ -239,6 +239,9 @@ impl<C: Client> AnyNode for ClientWorker<C> {
     fn join_system(&mut self) {
         self.pace.get_or_insert_default();
     }
+    fn harmless_fields(&self) -> &'static [&'static str] {
+        C::HARMLESS
+    }
     fn may_choose(&self) -> bool {
         C::CHOOSES
     }

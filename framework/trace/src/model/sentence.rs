@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use super::Model;
-use crate::file::{Happening, Timer};
+use crate::file::{CrashPoint, Happening, Timer};
 use crate::values::ValueId;
 
 /// The words around the message or timer of an event. Each reader writes that value in the room that it has.
@@ -24,7 +24,7 @@ impl Sentence {
             Happening::Timer { node, timer } => Self::fired(timer, node),
             Happening::Crash { node, during: None } => Self::plain(format!("{node} crashes")),
             Happening::Crash { during: Some(during), .. } => {
-                Self::of(model, &during.event, again).followed_by(&interruption(during.persist as usize))
+                Self::of(model, &during.event, again).followed_by(&interruption(during.before))
             }
             Happening::Restart { node } => Self::plain(format!("{node} {}", model.file().restarts_in(event))),
         }
@@ -57,10 +57,15 @@ impl Sentence {
     }
 }
 
-/// The end of a sentence about a node that crashes in a handler, after this many calls of `persist`.
-pub(crate) fn interruption(calls: usize) -> String {
-    match calls {
-        0 => ", and crashes before it persists".to_owned(),
-        _ => format!(", and crashes before `persist` number {}", calls + 1),
+/// The end of a sentence about a node that crashes in a handler.
+pub(crate) fn interruption(before: CrashPoint) -> String {
+    match before {
+        CrashPoint::Persist(0) => ", and crashes before it persists".to_owned(),
+        CrashPoint::Persist(calls) => {
+            format!(", and crashes before `persist` number {}", u64::from(calls) + 1)
+        }
+        CrashPoint::Send(0) => ", and crashes before it sends".to_owned(),
+        CrashPoint::Send(1) => ", and crashes after it has sent 1 message".to_owned(),
+        CrashPoint::Send(sent) => format!(", and crashes after it has sent {sent} messages"),
     }
 }

@@ -204,7 +204,7 @@ pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     let (node, number) = (model.file().node_of(&step.event), model.number(loss.crash));
     let early = match &step.event {
         Happening::Crash { during: Some(interrupted), .. } => {
-            sent(model.file(), step).map(|sends| sends + &interruption(interrupted.persist as usize))
+            sent(model.file(), step).map(|sends| sends + &interruption(interrupted.before))
         }
         _ => None,
     };

@@ -528,14 +528,45 @@ pub enum Happening {
     },
 }
 
-/// A handler that a crash interrupts just before it persists something.
+/// A handler that a crash interrupts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Interrupted {
     /// The event of the handler: a delivery or a timer.
     pub event: Box<Happening>,
-    /// The first call of `persist` that does not happen, from 0.
-    pub persist: u32,
+    /// The first effect that does not happen.
+    #[serde(flatten)]
+    pub before: CrashPoint,
+}
+
+/// An effect of a handler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum CrashPoint {
+    /// The call of `persist` with this number, from 0.
+    Persist(u32),
+    /// The message with this number, from 0.
+    Send(u32),
+}
+
+impl From<framework::model::CrashPoint> for CrashPoint {
+    fn from(point: framework::model::CrashPoint) -> Self {
+        let small = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
+        match point {
+            framework::model::CrashPoint::Persist(number) => Self::Persist(small(number)),
+            framework::model::CrashPoint::Send(number) => Self::Send(small(number)),
+        }
+    }
+}
+
+impl From<CrashPoint> for framework::model::CrashPoint {
+    fn from(point: CrashPoint) -> Self {
+        match point {
+            CrashPoint::Persist(number) => Self::Persist(number as usize),
+            CrashPoint::Send(number) => Self::Send(number as usize),
+        }
+    }
 }
 
 impl Happening {

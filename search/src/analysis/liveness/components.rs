@@ -4,7 +4,7 @@
 use super::graph::{Edge, NONE};
 
 /// The bytes that this needs for a state, at most.
-pub(super) const BYTES: u64 = 4 + 4 + 4 + 4 + 32;
+pub(super) const BYTES: u64 = 4 + 4 + 4 + 4 + 4 + 32;
 
 /// The components of some states.
 pub(super) struct Components {

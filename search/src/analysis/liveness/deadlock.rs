@@ -5,7 +5,7 @@ use framework::testing::{Predicate, View};
 use super::components::Components;
 use super::graph::{Edge, Graph, Status};
 use super::{Answer, Checker, blame};
-use crate::model::deadlock;
+use crate::model::deadlock::{self, TimerOrder};
 use crate::results::Verdict;
 use crate::strategy::engine::Ending;
 
@@ -21,16 +21,18 @@ pub(super) enum Movement {
 impl Graph<'_> {
     /// Returns for each state whether only a crash, a loss, a duplicate or an optional action can make it move.
     ///
-    /// A retry that changes nothing still makes its message owed, so this follows the steps that change only the debts.
+    /// A retry that changes nothing still makes its message owed, and a periodic timer moves to the end of its queue. So this follows the
+    /// steps that change only the debts and the order of timers.
     pub(super) fn at_rest(&self, movement: Movement) -> Vec<bool> {
         let space = self.space();
         let sees_histories = movement == Movement::OfHistories && space.sees_all;
         let is_idle = |state: u32| {
-            let keeps_histories = || self.certain(state).all(|edge| self.ids(edge.to) == self.ids(state));
+            let shared = |state: u32| &self.ids(state)[space.len()..];
+            let keeps_histories = || self.certain(state).all(|edge| shared(edge.to) == shared(state));
             let is_due = |place| !self.stepper.is_duplicate(self.words(state), place);
             self.is(state, Status::Expanded)
                 && (!sees_histories || keeps_histories())
-                && space.is_idle_among(self.ids(state), is_due)
+                && space.is_idle_among(self.ids(state), TimerOrder::IsIgnored, is_due)
         };
         let idle = Vec::from_iter(self.states().map(is_idle));
 

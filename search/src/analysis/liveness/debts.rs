@@ -142,6 +142,7 @@ impl Stepper<'_> {
             let mut words = to.to_vec();
             words[debts_word(to)] = self.debts.intern(&scratch.owed);
             roots.push(Step { to: &words, moves: &self.moves, fair });
+            self.check_limits(&roots)?;
         }
         Ok(roots)
     }
@@ -156,7 +157,7 @@ impl Stepper<'_> {
         let mut plain = std::mem::take(&mut self.plain_steps);
         self.changing_steps(words, &mut plain)?;
         let changing = plain.len();
-        self.add_quiet_steps(words, &mut plain)?;
+        self.add_quiet_steps(words, &mut plain);
 
         let mut scratch = Scratch::default();
         steps.clear();
@@ -254,11 +255,9 @@ impl Stepper<'_> {
             owed.retain(|message| *message != delivered);
         }
 
-        // A handler that chooses sends with its last choice, and a crash may take back the last of its messages.
-        let Some(last) = calls.rfind(|((_, event), _)| !space.is_crash(*event)) else { return };
-        let sends = self.sends(last);
-        let unsent = moves.iter().filter(|part| matches!(part, Move::Unsend(_))).count();
-        for message in sends.iter().rev().skip(unsent).flatten() {
+        // A handler that chooses sends with its last choice.
+        let Some(last) = calls.next_back() else { return };
+        for message in self.sends(last).iter().flatten() {
             if let Err(place) = owed.binary_search(message) {
                 owed.insert(place, *message);
             }

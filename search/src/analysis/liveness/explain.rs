@@ -24,9 +24,6 @@ impl Graph<'_> {
             (Move::Event(_) | Move::Discharge(_), _) => None,
             (Move::Lose(envelope), 0) => Some(format!("{} is lost at the start", text(envelope))),
             (Move::Lose(envelope), event) => Some(format!("{} is lost after event {event}", text(envelope))),
-            (Move::Unsend(envelope), event) => {
-                Some(format!("the crash at event {event} comes before {} is sent", text(envelope)))
-            }
         };
         let losses = moves.iter().enumerate().filter_map(describe).collect();
         let events: Vec<_> =

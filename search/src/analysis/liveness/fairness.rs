@@ -3,14 +3,13 @@
 //! Such a run ends in a strongly connected component. One that tours a whole component gives a turn to everything that any run in it
 //! can, so it is enough to judge that tour.
 //!
+//! - A network duplicates a packet only finitely often, so a run delivers a message again and again only if it also sends it again and
+//!   again. A step is *fresh* unless it delivers a message that no fresh step of the component sends. The greatest such set is the right
+//!   one: two nodes that answer each other forever need no duplicate. The other steps are removed, and the components of the rest are judged.
 //! - An [owed](super::debts) message, an action or a restart has its turn where it happens, changes nothing or is impossible. If it has none in the component,
 //!   it is possible in all its states, and no part of the component is fair either. A duplicate or an optional action needs no turn.
-//! - A timer has its turn where it fires, or where a *fresh* step cancels or resets it. If it has none, a fair run must avoid the
+//! - A timer has its turn where it fires, or where a step cancels or resets it. If it has none, a fair run must avoid the
 //!   states in which it is pending. So those are removed, and the components of the rest are judged.
-//!
-//! Every step is fresh, except a delivery that only duplicates cause. Debts cannot tell, since the reply to a duplicate is owed too. So a
-//! delivery counts as fresh if a fresh step of the component sends its message. The greatest such set is the right one: two nodes that
-//! answer each other forever need no duplicate.
 
 use std::rc::Rc;
 
@@ -40,6 +39,8 @@ pub(super) type Timer = (usize, PendingTimer);
 pub(super) struct Turn {
     pub(super) place: Place,
     pub(super) to: u32,
+    /// Whether it delivers a message that is not owed.
+    pub(super) is_duplicate: bool,
     pub(super) moves: Vec<Move>,
     pub(super) effects: Rc<Effects>,
 }
@@ -50,18 +51,36 @@ impl Graph<'_> {
         let mut fair = vec![NONE; within.len()];
         let mut within: Vec<bool> =
             self.states().map(|state| within[state as usize] && self.is(state, Status::Expanded)).collect();
+
+        // For each state, the number of the set of deliveries that were fresh in the last component around it.
+        let mut fresh_sets: Vec<AHashSet<Place>> = Vec::new();
+        let mut fresh_at = vec![NONE; within.len()];
+
         while within.contains(&true) {
-            let components = Components::new(&within, |state| self.fair(state), |_| true);
+            let counts =
+                |edge: &Edge| self.may_recur(edge, fresh_sets.get(fresh_at[edge.to as usize] as usize));
+            let components = Components::new(&within, |state| self.fair(state), counts);
             within.fill(false);
+
             for members in components.iter() {
                 let is_inside = |state: u32| components.are_together(members[0], state);
-                let starved = if excluded == Excluded::Impossible && self.is_cut_off(members, &is_inside) {
-                    SortedSet::new()
-                } else if self.is_weakly_fair(members, &is_inside, excluded) {
-                    self.starved(members, &is_inside, excluded)
-                } else {
+                let is_cut_off = excluded == Excluded::Impossible && self.is_cut_off(members, &is_inside);
+                if !is_cut_off && !self.is_weakly_fair(members, &is_inside, excluded) {
                     continue;
-                };
+                }
+
+                let known = fresh_sets.get(fresh_at[members[0] as usize] as usize);
+                if let Some(fresh) = self.fewer_fresh(members, &is_inside, known) {
+                    for &state in members {
+                        within[state as usize] = true;
+                        fresh_at[state as usize] = fresh_sets.len() as u32;
+                    }
+                    fresh_sets.push(fresh);
+                    continue;
+                }
+
+                let starved =
+                    if is_cut_off { SortedSet::new() } else { self.starved(members, &is_inside, excluded) };
                 for &state in members {
                     if starved.is_empty() {
                         fair[state as usize] = members[0];
@@ -73,6 +92,32 @@ impl Graph<'_> {
             }
         }
         fair
+    }
+
+    /// Returns whether a step can be part of a cycle, if only these deliveries are fresh. An owed message was sent within any cycle.
+    fn may_recur(&self, edge: &Edge, fresh: Option<&AHashSet<Place>>) -> bool {
+        !edge.is_duplicate() || fresh.is_none_or(|fresh| fresh.contains(&self.place(edge)))
+    }
+
+    /// Returns the fresh events of a component, if it was formed with a duplicate that is not among them.
+    fn fewer_fresh(
+        &mut self,
+        members: &[u32],
+        is_inside: &dyn Fn(u32) -> bool,
+        known: Option<&AHashSet<Place>>,
+    ) -> Option<AHashSet<Place>> {
+        let mut duplicates = AHashSet::new();
+        for &state in members {
+            let inner = self.fair(state).iter().filter(|edge| edge.to != state && is_inside(edge.to));
+            let used = inner.filter(|edge| edge.is_duplicate() && self.may_recur(edge, known));
+            duplicates.extend(used.map(|edge| self.place(edge)));
+        }
+        if duplicates.is_empty() {
+            return None;
+        }
+
+        let fresh = AHashSet::from_iter(self.fresh_turns(members, is_inside).iter().map(|turn| turn.place));
+        (!duplicates.is_subset(&fresh)).then_some(fresh)
     }
 
     /// Returns whether only crashes, losses, duplicates, optional actions and excluded steps leave a component.
@@ -151,7 +196,8 @@ impl Graph<'_> {
 
         let turn = |(place, to, moves): (Place, u32, Vec<Move>)| {
             let last = moves.iter().rev().find_map(Move::call).expect("a fair step has an event");
-            Turn { place, to, effects: self.stepper.effects(last), moves }
+            let is_duplicate = self.stepper.is_duplicate(&words, place);
+            Turn { place, to, is_duplicate, effects: self.stepper.effects(last), moves }
         };
         steps.into_iter().map(turn).collect()
     }

@@ -21,6 +21,9 @@ use crate::strategy::properties::{Changed, Finding, Properties, Role};
 /// The states whose handlers run together, between two checks of the limits. Large nodes are checked after each state.
 const BATCH: u32 = 256;
 
+/// The number of steps of one state from which the limits are checked after it.
+const WIDE: usize = 512;
+
 /// The label of a step with a crash or a loss, which never has to happen.
 const FAULT: u32 = u32::MAX;
 
@@ -209,14 +212,20 @@ impl<'s> Graph<'s> {
 
     /// Visits all states of its extent. An error is the fault of a handler or of a predicate.
     pub(super) fn explore(&mut self, starts: &[State]) -> Result<(), Ending> {
+        let explored = self.visit_all(starts);
+        self.stepper.has_limits = false;
+        explored
+    }
+
+    fn visit_all(&mut self, starts: &[State]) -> Result<(), Ending> {
         let max_depth = self.stepper.engine.settings.max_depth;
         let is_expanded = |depth: u32| max_depth.is_none_or(|max| depth < max);
         self.stepper.engine.stats.depth = starts[0].depth();
         self.stepper.debts.looks_ahead = is_expanded(starts[0].depth());
 
         let mut all_roots = Vec::new();
-        for (number, start) in starts.iter().enumerate() {
-            match self.stepper.roots(number, start) {
+        for number in 0..starts.len() {
+            match self.stepper.roots(number) {
                 Ok(roots) => all_roots.push(roots),
                 Err(halt) => return self.halt(halt, (number, Vec::new())),
             }
@@ -283,9 +292,18 @@ impl<'s> Graph<'s> {
             self.classify(batch.clone(), Status::Expanded)?;
             self.learn(batch.clone())?;
             for state in batch {
+                let edges = self.edges.len();
                 if let Err(halt) = self.expand(state, &mut steps) {
+                    self.stepper.has_limits = false;
                     let at = self.moves_to(state);
                     return self.halt(halt, at);
+                }
+
+                // The rest of a batch of such states could overrun every limit.
+                let is_wide = self.edges.len() - edges > WIDE;
+                if let Some(verdict) = is_wide.then(|| self.budget_spent()).flatten() {
+                    self.verdict = verdict;
+                    return Ok(());
                 }
             }
         }
@@ -516,6 +534,10 @@ impl<'s> Graph<'s> {
         match halt {
             Halt::Endless => {
                 self.verdict = Verdict::BudgetSpent(Budget::Depth);
+                Ok(())
+            }
+            Halt::Spent(verdict) => {
+                self.verdict = verdict;
                 Ok(())
             }
             Halt::Fault(fault, moves) => {

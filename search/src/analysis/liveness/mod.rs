@@ -25,6 +25,7 @@ use std::time::Instant;
 use ahash::AHashSet;
 use framework::Address;
 use framework::linearizability::Monitor;
+use framework::model::CrashPoints;
 use framework::testing::{Outcome, Predicate, View};
 
 use self::deadlock::Movement;
@@ -92,7 +93,7 @@ pub(crate) struct Questions<'a> {
     pub(crate) stuck: Option<&'a [Predicate]>,
     pub(crate) properties: &'a [Liveness],
     /// See [`Query::losses`](crate::Query::losses).
-    pub(crate) losses: Option<u16>,
+    pub(crate) losses: u16,
     pub(crate) max_handler_calls: u64,
     /// The seed of [dives](dive).
     pub(crate) seed: u64,
@@ -254,7 +255,7 @@ fn check_graph(
         prunes.insert(config.assumptions.len(), goals);
         config.assumptions.len()
     });
-    // The events that are enabled depend on whether deadlocks are looked for.
+    // Only a search for deadlocks takes the steps that merely use up a fault.
     let stuck = Some(Vec::new());
     let settings = Settings {
         invariants,
@@ -266,7 +267,8 @@ fn check_graph(
         symmetry: false,
         ..Settings::clone(config)
     };
-    let config = config.with(settings);
+    // A message that a crash loses or prevents is not one of the losses.
+    let config = Config { crash_points: CrashPoints::All, ..config.with(settings) };
 
     let starts = &State::with_crashes_in_init(starts, &config);
     let mut engine = match Engine::new(starts, &config) {

@@ -15,7 +15,7 @@ enum Need {
     /// The turn of a message, an action or a restart.
     Event(Place),
     Timer(Timer),
-    /// A fresh step that sends a message, whose delivery is the turn of a timer or leads to one.
+    /// A step that sends a message of which the round delivers a duplicate.
     Send(Envelope),
 }
 
@@ -64,27 +64,23 @@ impl Graph<'_> {
 }
 
 impl Search<'_, '_> {
-    /// Returns what a path from `begin` lacks. Each state on it may add timers, and each delivery that resets one needs a sender.
+    /// Returns what a path from `begin` lacks. Each state on it may add timers, and each duplicate needs a sender.
     fn unmet(&self, begin: u32, path: &[Turn]) -> Vec<Need> {
         let graph = &*self.graph;
         let states = path.iter().map(|turn| turn.to).chain([begin]);
         let timers = states.flat_map(|state| graph.timers(state, Excluded::Possible)).map(Need::Timer);
-        let mut open: Vec<Need> =
-            timers.chain(graph.demanded(begin, Excluded::Possible).into_iter().map(Need::Event)).collect();
-        let mut seen = Vec::new();
-        let mut unmet = Vec::new();
-        while let Some(need) = open.pop() {
-            if seen.contains(&need) {
-                continue;
+        let events = graph.demanded(begin, Excluded::Possible).into_iter().map(Need::Event);
+        let duplicates = path.iter().filter(|turn| turn.is_duplicate);
+        let sends = duplicates.filter_map(|turn| graph.duplicable(turn.place)).map(Need::Send);
+
+        let mut needs = Vec::new();
+        for need in timers.chain(events).chain(sends) {
+            if !needs.contains(&need) {
+                needs.push(need);
             }
-            match (&need, path.iter().find(|turn| self.meets(&need, turn))) {
-                (_, None) => unmet.push(need.clone()),
-                (Need::Event(_), Some(_)) => {}
-                (_, Some(turn)) => open.extend(graph.duplicable(turn.place).map(Need::Send)),
-            }
-            seen.push(need);
         }
-        unmet
+        needs.retain(|need| !path.iter().any(|turn| self.meets(need, turn)));
+        needs
     }
 
     fn meets(&self, need: &Need, Turn { place, to, effects, .. }: &Turn) -> bool {
@@ -92,7 +88,6 @@ impl Search<'_, '_> {
             Need::Event(event) => {
                 place == event || !self.graph.demanded(*to, Excluded::Possible).contains(event)
             }
-            _ if !self.fresh.contains(place) => false,
             Need::Timer((node, timer)) => {
                 place.0 == *node
                     && (self.graph.timer(*place) == Some(timer) || effects.cancelled.contains(timer))
@@ -101,12 +96,14 @@ impl Search<'_, '_> {
         }
     }
 
-    /// Returns a shortest path within the component whose last step is `wanted`.
+    /// Returns a shortest path of fresh steps within the component whose last step is `wanted`.
     fn shortest(&mut self, from: u32, wanted: &dyn Fn(&Self, &Turn) -> bool) -> Vec<Turn> {
         let mut before: AHashMap<u32, (Turn, u32)> = AHashMap::new();
         let mut open = VecDeque::from([from]);
         while let Some(mut here) = open.pop_front() {
-            for turn in self.graph.turns(here, self.is_inside) {
+            let mut turns = self.graph.turns(here, self.is_inside);
+            turns.retain(|turn| self.fresh.contains(&turn.place));
+            for turn in turns {
                 if wanted(self, &turn) {
                     let mut path = vec![turn];
                     while let Some((turn, earlier)) = before.remove(&here) {

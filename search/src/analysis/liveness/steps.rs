@@ -6,11 +6,12 @@ use std::rc::Rc;
 
 use ahash::AHashMap;
 use framework::Address;
-use framework::model::{Input, Links, Sent, Transition, guard};
+use framework::model::{Links, Sent, Transition, guard};
 use framework::testing::{Envelope, Event, Local, PendingTimer};
 
 use super::debts::{Debts, Idle, NO_DEBTS};
 use crate::model::state::State;
+use crate::results::{Budget, Verdict};
 use crate::storage::peers::Peers;
 use crate::storage::space::{ComponentId, EventId, Fault, LocalId, Miss, Space};
 use crate::strategy::engine::Engine;
@@ -18,6 +19,12 @@ use crate::strategy::properties::{Changed, Role};
 
 /// The greatest number of choices in one handler. It may choose forever.
 const CHOICES_MAX: usize = 64;
+
+/// The steps that are listed between two looks at the limits.
+const STEPS_PER_LOOK: usize = 1 << 10;
+
+/// A list of steps may double, is copied with its debts, and ends up in the graph.
+const COPIES_OF_STEPS: u64 = 6;
 
 /// An event with its node.
 pub(super) type Place = (usize, EventId);
@@ -31,8 +38,6 @@ pub(super) enum Move {
     Event(Call),
     /// The network loses a message.
     Lose(Rc<Envelope>),
-    /// The crash came before this message was sent.
-    Unsend(Rc<Envelope>),
     /// A delivery that changes nothing, and [ends a debt](super::debts). A trace has it only if it matters.
     Discharge(Call),
 }
@@ -99,6 +104,10 @@ impl Steps {
         self.ends.len()
     }
 
+    fn bytes(&self) -> u64 {
+        (size_of_val(&self.words[..]) + size_of_val(&self.moves[..]) + size_of_val(&self.ends[..])) as u64
+    }
+
     pub(super) fn get(&self, number: usize) -> Step<'_> {
         let (_, first_word, first_move) =
             number.checked_sub(1).map_or((None, 0, 0), |before| self.ends[before]);
@@ -119,6 +128,8 @@ pub(super) enum Halt {
     History((String, String), Vec<Move>),
     /// A handler chooses too often.
     Endless,
+    /// A limit was reached while the ways through some choices were listed.
+    Spent(Verdict),
 }
 
 /// The effects of a handler that the engine's tables do not have, because they need not change a state.
@@ -126,9 +137,6 @@ pub(super) enum Halt {
 pub(super) struct Effects {
     /// In order.
     pub(super) sent: Vec<Envelope>,
-    /// See [`framework::model::Applied::sent_before_write`].
-    sent_before_write: usize,
-    sent_before_idle_writes: Vec<usize>,
     /// The pending timers that it cancelled or reset.
     pub(super) cancelled: Vec<PendingTimer>,
 }
@@ -149,8 +157,6 @@ impl Effects {
         Self {
             cancelled: cancelled.cloned().collect(),
             sent: applied.sent.into_iter().map(|(to, message)| Envelope { from, to, message }).collect(),
-            sent_before_write: applied.sent_before_write,
-            sent_before_idle_writes: applied.sent_before_idle_writes,
         }
     }
 }
@@ -171,7 +177,7 @@ pub(super) struct Stepper<'s> {
     pub(super) engine: Engine<'s>,
     start: &'s State,
     /// See [`Query::losses`](crate::Query::losses).
-    budget: Option<u16>,
+    budget: u16,
     losses: AHashMap<(usize, ComponentId), Rc<[Loss]>>,
     effects: AHashMap<Call, Rc<Effects>>,
     /// The approximate size of both caches.
@@ -181,10 +187,12 @@ pub(super) struct Stepper<'s> {
     pub(super) moves: Vec<Move>,
     /// Memory for the steps of a state, before their debts are computed.
     pub(super) plain_steps: Steps,
+    /// Whether the limits apply. They do not once the graph is built, since its steps are then only listed again.
+    pub(super) has_limits: bool,
 }
 
 impl<'s> Stepper<'s> {
-    pub(super) fn new(engine: Engine<'s>, start: &'s State, budget: Option<u16>) -> Self {
+    pub(super) fn new(engine: Engine<'s>, start: &'s State, budget: u16) -> Self {
         Self {
             engine,
             start,
@@ -195,6 +203,7 @@ impl<'s> Stepper<'s> {
             debts: Debts::new(),
             moves: Vec::new(),
             plain_steps: Steps::default(),
+            has_limits: true,
         }
     }
 
@@ -202,32 +211,41 @@ impl<'s> Stepper<'s> {
         self.bytes + self.debts.bytes()
     }
 
-    /// Returns the states after all open choices of a start, and after crashes between the sends of an `init`.
-    pub(super) fn roots(&mut self, number: usize, start: &State) -> Result<Steps, Halt> {
+    /// Returns the states after all open choices of a start.
+    pub(super) fn roots(&mut self, number: usize) -> Result<Steps, Halt> {
         let mut roots = Steps::default();
         let words = [&self.engine.starts[number][..], &[0, NO_DEBTS]].concat();
         roots.push(Step { to: &words, moves: &[], fair: None });
-        let crashes = if start.is_starting() { start.history() } else { Vec::new() };
-        for (node, &address) in start.addresses().iter().enumerate() {
-            let crash = crashes.iter().find(|crash| crash.node() == address);
+
+        for node in 0..self.engine.space.len() {
+            if !self.local(&words, node).is_choosing() {
+                continue;
+            }
             for root in std::mem::take(&mut roots).iter() {
                 self.moves = root.moves.to_vec();
-                if self.local(root.to, node).is_choosing() {
-                    self.choose(root.to, node, None, &mut roots)?;
-                    continue;
-                }
-                roots.push(root);
-                let may_crash = start.is_starting()
-                    && start.local(node).up
-                    && self.engine.space.has_crash_left(root.to, node);
-                if may_crash || crash.is_some() {
-                    let init = crash.map_or(Transition::Handle(Input::Init), Event::transition);
-                    let effects = Effects::of(&start.local(node).unstarted(), address, init);
-                    self.interrupt(None, root.to, node, &effects, &mut roots)?;
-                }
+                self.choose(root.to, node, None, &mut roots)?;
             }
         }
         if self.has_debts() { self.with_first_debts(&roots) } else { Ok(roots) }
+    }
+
+    /// Fails if a limit is reached while `steps` grows. Choices multiply, so one state can have more steps than any limit allows.
+    pub(super) fn check_limits(&self, steps: &Steps) -> Result<(), Halt> {
+        let count = steps.len();
+        if !self.has_limits || count == 0 || !count.is_multiple_of(STEPS_PER_LOOK) {
+            return Ok(());
+        }
+
+        let engine = &self.engine;
+        engine.settings.supervision.still_works();
+        let bytes = engine.space.bytes() + self.bytes() as u64;
+        if engine.settings.max_states.is_some_and(|max| count as u64 > max) {
+            Err(Halt::Spent(Verdict::BudgetSpent(Budget::States)))
+        } else if engine.memory.room(bytes) < COPIES_OF_STEPS * steps.bytes() {
+            Err(Halt::Spent(Verdict::BudgetSpent(Budget::Memory)))
+        } else {
+            engine.budget_spent(&[], false).map_or(Ok(()), |verdict| Err(Halt::Spent(verdict)))
+        }
     }
 
     /// Replaces `steps` by those of a state in which no choice is open. They leave out most events that change nothing.
@@ -238,17 +256,9 @@ impl<'s> Stepper<'s> {
 
         let mut events = self.changing_steps(words, steps)?;
         let mut next = words.to_vec();
-        let links = self.engine.space.links;
-        if links == Links::Fifo || self.interrupts() {
-            for place @ (node, _) in self.engine.space.quiet_events(words) {
-                events.push((place, words[node]));
-                // A node that sends itself the message that it has received changes nothing, unless it crashes before that.
-                if self.may_interrupt(words, node) {
-                    self.take((words, &mut next), (place, words[node]), None, steps)?;
-                }
-            }
-        }
-        if links == Links::Fifo {
+        if self.engine.space.links == Links::Fifo {
+            let quiet = self.engine.space.quiet_events(words);
+            events.extend(quiet.into_iter().map(|place| (place, words[place.0])));
             events.into_iter().try_for_each(|step| self.take_later_copies(words, step, steps))?;
         }
 
@@ -287,24 +297,15 @@ impl<'s> Stepper<'s> {
         Ok(events)
     }
 
-    /// Adds the steps of the other events on duplicating links, and their crashes. They can still change the debts.
-    pub(super) fn add_quiet_steps(&mut self, words: &[ComponentId], steps: &mut Steps) -> Result<(), Halt> {
-        for place @ (node, event) in self.engine.space.quiet_events(words) {
-            let call @ (_, local) = self.call(words, place);
-            self.moves.clear();
-            self.moves.push(Move::Event(call));
-            steps.push(Step { to: words, moves: &self.moves, fair: Some(place) });
-
-            if self.may_interrupt(words, node) && !self.engine.space.is_no_op(node, local, event) {
-                let effects = self.effects(call);
-                self.interrupt(Some((words, event)), words, node, &effects, steps)?;
-            }
+    /// Adds the steps of the other events on duplicating links. They can still change the debts.
+    pub(super) fn add_quiet_steps(&self, words: &[ComponentId], steps: &mut Steps) {
+        for place in self.engine.space.quiet_events(words) {
+            steps.push(Step { to: words, moves: &[Move::Event(self.call(words, place))], fair: Some(place) });
         }
-        Ok(())
     }
 
     pub(super) fn has_loss_left(&self, words: &[ComponentId]) -> bool {
-        words[lost_word(words)] < self.budget.unwrap_or(0).into()
+        words[lost_word(words)] < self.budget.into()
     }
 
     /// Returns whether a system can rely on a step of a state: it is not a fault, a duplicate or an optional action.
@@ -417,7 +418,7 @@ impl<'s> Stepper<'s> {
         fair: Option<Place>,
         steps: &mut Steps,
     ) -> Result<(), Halt> {
-        let (place @ (node, event), _) = step;
+        let ((node, event), _) = step;
         let depth = self.moves.len();
         self.advance((from, next), step)?;
         if self.engine.space.has_choices() && self.local(next, node).is_choosing() {
@@ -425,10 +426,7 @@ impl<'s> Stepper<'s> {
         } else {
             let fair = fair.filter(|_| !self.engine.space.crashes(event));
             steps.push(Step { to: next, moves: &self.moves, fair });
-            if self.may_interrupt(from, node) {
-                let effects = self.effects(self.call(from, place));
-                self.interrupt(Some((from, event)), next, node, &effects, steps)?;
-            }
+            self.check_limits(steps)?;
         }
         self.moves.truncate(depth);
         Ok(())
@@ -453,79 +451,6 @@ impl<'s> Stepper<'s> {
             }
         }
         Ok(())
-    }
-
-    fn interrupts(&self) -> bool {
-        self.budget.is_some() || self.engine.space.has_idle_writes
-    }
-
-    fn may_interrupt(&self, ids: &[ComponentId], node: usize) -> bool {
-        self.interrupts() && self.engine.space.has_crash_left(ids, node)
-    }
-
-    /// Adds the crashes between the sends that end a handler; without a budget of losses, only those before an idle write. Each is the
-    /// whole handler, then a crash, and then its last messages are taken back. The engine itself tries the crashes before other writes.
-    /// `cause` is the state before and the event, unless the handler is `init`.
-    fn interrupt(
-        &mut self,
-        cause: Option<(&[ComponentId], EventId)>,
-        after: &[ComponentId],
-        node: usize,
-        Effects { sent, sent_before_write, sent_before_idle_writes, .. }: &Effects,
-        steps: &mut Steps,
-    ) -> Result<(), Halt> {
-        if sent.len() == *sent_before_write || self.budget.is_none() && sent_before_idle_writes.is_empty() {
-            return Ok(());
-        }
-        let depth = self.moves.len();
-        let before = cause.map(|(from, _)| self.losses_at(from, node)).unwrap_or_default();
-        let mut at = after.to_vec();
-        let mut crash = None;
-        if self.local(after, node).up {
-            let events = self.events(after)?;
-            let is_crash = |((of, event), _): &(Place, _)| *of == node && self.engine.space.is_crash(*event);
-            let Some(step) = events.into_iter().find(is_crash) else { return Ok(()) };
-            self.advance((after, &mut at), step)?;
-            crash = Some(step);
-        }
-        for (number, message) in sent.iter().enumerate().skip(*sent_before_write).rev() {
-            let is_it = |loss: &&Loss| *loss.envelope == *message;
-            let was_sent = sent[..number].contains(message) || before.iter().any(|loss| is_it(&loss));
-            // A message to an address without a node may never have been in flight.
-            if let Some(loss) = self.losses_at(&at, node).iter().rfind(is_it)
-                && (!was_sent || self.engine.space.links.consume())
-            {
-                self.lose(&mut at, node, loss);
-            }
-            if let Some((from, event)) = cause.filter(|_| !self.engine.settings.monitors.is_empty()) {
-                let seen = self.sending((from, after), (node, event), number, crash)?;
-                self.engine.space.copy_monitors(&seen, &mut at);
-            }
-            self.moves.push(Move::Unsend(Rc::new(message.clone())));
-            if self.budget.is_some() || sent_before_idle_writes.contains(&number) {
-                steps.push(Step { to: &at, moves: &self.moves, fair: None });
-            }
-        }
-        self.moves.truncate(depth);
-        Ok(())
-    }
-
-    /// Returns a state whose history variables have seen only the first `sends` messages of a step, and then the crash.
-    fn sending(
-        &mut self,
-        (from, after): (&[ComponentId], &[ComponentId]),
-        place: Place,
-        sends: usize,
-        crash: Option<(Place, ComponentId)>,
-    ) -> Result<Vec<ComponentId>, Halt> {
-        let mut seen = after.to_vec();
-        let folded = self.engine.space.fold_sends((from, &mut seen), place, sends);
-        folded.map_err(|fault| Halt::History(fault, self.moves.clone()))?;
-        if let Some(crash) = crash {
-            self.advance((&seen.clone(), &mut seen), crash)?;
-            self.moves.pop();
-        }
-        Ok(seen)
     }
 
     /// Returns the effects of the event that ends a handler.

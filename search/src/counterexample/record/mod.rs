@@ -372,7 +372,7 @@ impl<'a> Recorder<'a> {
                 node: node.to_string(),
                 during: during.as_ref().map(|interrupted| Interrupted {
                     event: Box::new(self.happening(&interrupted.event)),
-                    persist: u32::try_from(interrupted.persist).unwrap_or(u32::MAX),
+                    before: interrupted.before.into(),
                 }),
             },
             Event::Restart { node } => Happening::Restart { node: node.to_string() },

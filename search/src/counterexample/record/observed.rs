@@ -1,7 +1,7 @@
 //! Runs a handler once more for a trace, and observes its messages, its output, and the source locations of its effects.
 
 use framework::testing::{
-    Call, Calls, Event, Local, NextCommand, Payload, Sent, Stimulus, collect_calls, guard,
+    Call, Calls, CrashPoint, Event, Local, NextCommand, Payload, Sent, Stimulus, collect_calls, guard,
 };
 use tracefile::file::{Site, SiteKind, Sites, relative_path};
 
@@ -22,9 +22,15 @@ pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     let ((result, mut calls), log) =
         handler_log::collect(prints, || collect_calls(|| guard::catch(|| event.with_stimulus(handle))));
     if let Event::Crash { during: Some(interrupted), .. } = event {
-        let mut persists = (0..calls.len()).filter(|at| calls[*at].0 == Call::Persist);
-        let end = persists.nth(interrupted.persist).unwrap_or(calls.len());
-        calls.truncate(end);
+        let end = match interrupted.before {
+            CrashPoint::Persist(number) => {
+                (0..calls.len()).filter(|at| calls[*at].0 == Call::Persist).nth(number)
+            }
+            CrashPoint::Send(number) => {
+                (0..calls.len()).filter(|at| matches!(calls[*at].0, Call::Send(_))).nth(number)
+            }
+        };
+        calls.truncate(end.unwrap_or(calls.len()));
     }
     let panic = result.as_ref().err().and_then(|panic| panic_site(&panic.text));
     let sent = result.ok().and_then(Result::ok);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::{Environment, Refusal, enabled};
+use framework::model::{CrashPoints, Environment, Refusal, enabled};
 use framework::testing::{Delivery, Envelope, Event, Interrupted, Links, Local, Payload};
 
 use super::{State, StepError};
@@ -14,12 +14,10 @@ use crate::model::faults::Faults;
 pub(crate) struct FaultLimits {
     pub(crate) has_crash_left: bool,
     pub(crate) has_restart_left: bool,
-    pub(crate) seeks_deadlocks: bool,
 }
 
 impl FaultLimits {
-    pub(crate) const NONE: Self =
-        Self { has_crash_left: true, has_restart_left: true, seeks_deadlocks: false };
+    pub(crate) const NONE: Self = Self { has_crash_left: true, has_restart_left: true };
 }
 
 /// An event in a state.
@@ -71,9 +69,6 @@ impl Environment for Situation<'_> {
     }
     fn is_starting(&self) -> bool {
         self.state.is_starting()
-    }
-    fn seeks_deadlocks(&self) -> bool {
-        self.limits.seeks_deadlocks
     }
     fn is_timely(&self) -> bool {
         self.state.overdue(self.node, self.event).is_none()
@@ -177,8 +172,8 @@ impl State {
                 let points = self
                     .interruptions(i, event)
                     .or_else(|error| if local.up { Err(error) } else { Ok(0) })?;
-                for persist in 0..points {
-                    let during = Some(Interrupted { event: Box::new(event.clone()), persist });
+                for before in (0..points).map(|number| CrashPoints::All.point(number)) {
+                    let during = Some(Interrupted { event: Box::new(event.clone()), before });
                     let crash = Event::Crash { node, during };
                     match self.step(&crash, delivery) {
                         Ok(_) => found.push(crash),
@@ -235,12 +230,12 @@ impl State {
                 StepError::OutOfOrder { from: envelope.from, to: node, first: format!("{first:?}") }
             }
             (_, handled) => {
-                let Event::Crash { during: Some(Interrupted { persist, .. }), .. } = event else {
+                let Event::Crash { during: Some(Interrupted { before, .. }), .. } = event else {
                     unreachable!(
                         "the callers leave crashes and restarts unlimited, so {refusal:?} is of a crash in a handler"
                     )
                 };
-                StepError::NoInterruption { node, handler: handled.handler(), persist: *persist }
+                StepError::NoInterruption { node, handler: handled.handler(), before: *before }
             }
         })
     }

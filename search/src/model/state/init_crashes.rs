@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::{Input, Transition, guard};
-use framework::testing::{Delivery, Event, Interrupted, Local};
+use framework::model::{CrashPoints, Input, Transition, guard};
+use framework::testing::{Delivery, Event, Interrupted};
 
 use super::State;
 use crate::config::Config;
@@ -46,35 +46,30 @@ impl State {
         all
     }
 
-    /// Returns the crashes that may make a difference in the `init` of a node.
+    /// Returns the crashes in the `init` of each node.
     pub(crate) fn init_crashes(&self, settings: &Config) -> Vec<Event> {
         let mut crashes = Vec::new();
         for (&node, local) in self.addresses.iter().zip(&self.locals) {
-            if local.up && local.durable.is_some() && settings.faults.may_crash(node, local.node.as_ref()) {
-                let init = guard::catch(|| local.unstarted().apply(node, Transition::Handle(Input::Init)));
-                let points = init.ok().and_then(Result::ok).map_or(0, |applied| applied.crash_points);
-                let during =
-                    |persist| Some(Interrupted { event: Box::new(Event::Restart { node }), persist });
-                crashes.extend((0..points).map(|persist| Event::Crash { node, during: during(persist) }));
+            let has_points = local.durable.is_some() || settings.crash_points == CrashPoints::All;
+            if !local.up || !has_points || !settings.faults.may_crash(node, local.node.as_ref()) {
+                continue;
+            }
+
+            let apply = |transition: Transition<'_>| {
+                guard::catch(|| local.unstarted().apply_among(node, transition, settings.crash_points))
+                    .ok()?
+                    .ok()
+            };
+            let points = apply(Transition::Handle(Input::Init)).map_or(0, |init| init.crash_points);
+            for before in (0..points).map(|number| settings.crash_points.point(number)) {
+                let during = Some(Interrupted { event: Box::new(Event::Restart { node }), before });
+                let crash = Event::Crash { node, during };
+                if apply(crash.transition()).is_some_and(|init| init.is_interrupted) {
+                    crashes.push(crash);
+                }
             }
         }
         crashes
-    }
-
-    /// Returns whether a crash may still fall before an [idle write](framework::model::Applied::sent_before_idle_writes) of an `init`. One
-    /// may precede any crash point.
-    pub(crate) fn has_idle_write_in_init(&self, settings: &Config) -> bool {
-        let has_one = |(&node, local): (&Address, &Arc<Local>)| {
-            let apply = |transition| guard::catch(|| local.unstarted().apply(node, transition)).ok()?.ok();
-            local.up
-                && local.durable.is_some()
-                && settings.faults.may_crash(node, local.node.as_ref())
-                && apply(Transition::Handle(Input::Init))
-                    .is_some_and(|init| init.crash_points > 0 || !init.sent_before_idle_writes.is_empty())
-        };
-        self.is_starting()
-            && settings.faults.max_crashes() > 0
-            && self.addresses.iter().zip(&self.locals).any(has_one)
     }
 
     /// Returns whether nothing has happened but `init`s and crashes in them.

@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use framework::Address;
-use framework::model::{Input, Outbox, Transition};
+use framework::model::{CrashPoint, CrashPoints, Input, Outbox, Transition};
 use framework::testing::{
     Delivery, EncodeError, Envelope, Event, HandlerFault, Links, Local, Locals, Payload, Stimulus, System,
     View,
@@ -174,17 +174,15 @@ pub enum StepError {
     /// A node that is up cannot restart.
     #[error("{0} is up, so it cannot restart")]
     Up(Address),
-    /// A crash in a handler needs a call of `persist` after something was sent or saved.
-    #[error(
-        "a crash of {node} in {handler} before its call {persist} of `persist` (from 0) makes no difference here: nothing is sent or saved before it, or it saves nothing new"
-    )]
+    /// A handler does not have the point of a crash.
+    #[error("{node} cannot crash in {handler} just before it {before}: the handler does not do that here")]
     NoInterruption {
         /// The node.
         node: Address,
         /// The handler.
         handler: String,
-        /// Which call.
-        persist: usize,
+        /// The point.
+        before: CrashPoint,
     },
     /// The settings let no timer of the node fire.
     #[error("the settings let no timer of {0} fire")]
@@ -394,9 +392,9 @@ impl State {
             started.store(i, Ordering::Relaxed);
             let _noted = note_init(supervision, address);
             if system.is_down(address) {
-                state.locals.push(Arc::new(Local::new_down(node.boxed()).on(system.links())));
+                state.locals.push(Arc::new(Local::new_down(node.boxed())));
             } else {
-                state.locals.push(Arc::new(Local::new(node.boxed()).on(system.links())));
+                state.locals.push(Arc::new(Local::new(node.boxed())));
                 state.run(i, Transition::Handle(Input::Init))?;
             }
         }
@@ -510,7 +508,7 @@ impl State {
         self.locals.iter().any(|local| local.shares_budget())
     }
 
-    /// Returns the number of calls of persist in the handler of `event` before which a crash may happen.
+    /// Returns the [crash points](framework::model::Applied::crash_points) of the handler of `event`.
     fn interruptions(&self, i: usize, event: &Event) -> Result<usize, StepError> {
         let mut local = Local::clone(&self.locals[i]);
         let fault = |problem: String| {
@@ -529,17 +527,7 @@ impl State {
     ///
     /// When the event cannot happen here under these settings, or its handler panics.
     pub fn step(&self, event: &Event, delivery: &Delivery) -> Result<Self, StepError> {
-        self.step_seeking(event, delivery, false)
-    }
-
-    /// As [`step`](Self::step), in a search that may look for deadlocks.
-    pub(crate) fn step_seeking(
-        &self,
-        event: &Event,
-        delivery: &Delivery,
-        seeks_deadlocks: bool,
-    ) -> Result<Self, StepError> {
-        let i = self.can_happen(event, delivery, FaultLimits { seeks_deadlocks, ..FaultLimits::NONE })?;
+        let i = self.can_happen(event, delivery, FaultLimits::NONE)?;
         let mut next = Self { origin: None, ..self.clone() };
         next.consume(event);
         if self.locals[i].up
@@ -553,8 +541,8 @@ impl State {
         if let Event::Crash { node, during: Some(interrupted) } = event
             && !crashed
         {
-            let (handler, persist) = (interrupted.event.handler(), interrupted.persist);
-            return Err(StepError::NoInterruption { node: *node, handler, persist });
+            let (handler, before) = (interrupted.event.handler(), interrupted.before);
+            return Err(StepError::NoInterruption { node: *node, handler, before });
         }
         next.depth += 1;
         next.history = Some(Arc::new(Link { event: event.clone(), before: self.history.clone() }));
@@ -578,7 +566,9 @@ impl State {
 
         let i = self.can_happen(event, &delivery, FaultLimits::NONE).ok()?;
         let mut local = Local::clone(&self.locals[i]);
-        let applied = guard::catch(|| local.apply_lazily(event.node(), event.transition())).ok()?.ok()?;
+        let applied = guard::catch(|| local.apply_lazily(event.node(), event.transition(), CrashPoints::All))
+            .ok()?
+            .ok()?;
 
         self.consume(event);
         self.send(i, applied.sent.clone());

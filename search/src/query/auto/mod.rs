@@ -85,12 +85,16 @@ impl Query {
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
     ) -> Result<Report, E> {
-        self.run_auto(own, search, None)
+        let report = self.run_auto(own, search, None)?;
+        match own {
+            Some(start) => Ok(Self { strategy: Strategy::Auto, ..self.clone() }.widen(start, report)?),
+            None => Ok(report),
+        }
     }
 
     /// Runs the turns, and then the searches for the goals and the liveness properties of the own system. They add to what a `plain`
     /// search has established.
-    fn run_auto<E: From<QueryError>>(
+    pub(super) fn run_auto<E: From<QueryError>>(
         &self,
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
@@ -138,7 +142,7 @@ impl Query {
             if report.earlier.is_empty() && self.is_enough(&report.results.verdict) {
                 self.reach_own_goals(start, &mut turns, &mut report)?;
             }
-            // The search for liveness is the same after any strategy. Only `auto` of the user's own may leave it open in a pass.
+            // The search for liveness is the same after any strategy.
             match plain {
                 None => query.check_liveness(start, &mut report)?,
                 Some(plain) if has_checked_liveness(plain) => report.finishes.clone_from(&plain.finishes),
@@ -146,6 +150,7 @@ impl Query {
             }
         }
 
+        report.details.has_fallen_back = plain.is_some();
         let mut report = report.concluded(&query);
         if !report.results.verdict.is_failure() {
             turns.progress.totals.complete_coverage(&mut report);
@@ -258,7 +263,7 @@ fn has_checked_liveness(plain: &Report) -> bool {
 fn decides_more(auto: &Report, plain: &Report) -> bool {
     let is_limited = auto.omissions.iter().any(|it| matches!(it, Omission::States(_) | Omission::Sampled));
     match auto.conclusion {
-        Conclusion::Undecided => auto.results.verdict == Verdict::Canceled,
+        Conclusion::Undecided => matches!(auto.results.verdict, Verdict::Canceled | Verdict::Exhausted),
         Conclusion::Failed | Conclusion::Trapped => true,
         _ if !is_limited => true,
         Conclusion::GoalNotFound => auto.ledger.own().any(|(.., entry)| entry.is_unreachable()),

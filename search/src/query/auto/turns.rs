@@ -131,9 +131,11 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
 
         let mut in_pauses = Continue(());
         let searched = if kind == Kind::Exhaustive {
-            // Unless some property has applied to nothing so far, a strict query needs no long search after a proof on weaker links.
-            query.strict &=
-                self.progress.ledger.omissions().iter().any(|it| matches!(it, Omission::Vacuous(_)));
+            // Unless some property has applied to nothing so far, a proof on weaker links needs no long search after it.
+            if !self.progress.ledger.omissions().iter().any(|it| matches!(it, Omission::Vacuous(_))) {
+                query.strict = false;
+                query.is_rigorous = false;
+            }
 
             // It keeps three quarters of the memory. A limit that is held against the resident size must remain one.
             let memory = query.settings.max_memory.unwrap_or_else(supervisor::default_limit);

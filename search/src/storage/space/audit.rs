@@ -67,7 +67,6 @@ impl Space {
         FaultLimits {
             has_crash_left: self.may_crash(node) && budgets.is_some_and(|(used, all)| used.crash_left(all)),
             has_restart_left: budgets.is_some_and(|(used, all)| used.restart_left(all)),
-            seeks_deadlocks: self.seeks_deadlocks,
         }
     }
 

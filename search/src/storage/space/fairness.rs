@@ -2,7 +2,7 @@
 
 use framework::testing::{Envelope, PendingTimer};
 
-use super::{CRASH_BIT, ComponentId, EventId, OwnEvent, RESTART_BIT, Space};
+use super::{ComponentId, EventId, OwnEvent, RESTART_BIT, Space};
 
 /// The effect that a delivery on duplicating links would have in a state.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -123,18 +123,15 @@ impl Space {
         self.entry_of(node, event).is_some_and(|entry| self.nodes[node].locals[0].local.is_optional(entry))
     }
 
-    /// Returns whether two states differ at most in their history variables and zones.
+    /// Returns whether two states differ at most in their history variables, their zones and the order of timers.
     pub(crate) fn have_same_system(&self, a: &[ComponentId], b: &[ComponentId]) -> bool {
-        a[..self.zone_word()] == b[..self.zone_word()]
+        let between = self.len()..self.zone_word();
+        a[between.clone()] == b[between]
+            && (0..self.len()).all(|node| self.is_same_up_to_timer_order(node, a[node], b[node]))
     }
 
     /// Returns whether a state has a restart left.
     pub(crate) fn has_restart_left(&self, ids: &[ComponentId]) -> bool {
         self.faults.is_some() && self.allows(ids, EventId::new(self.own_group(), RESTART_BIT))
-    }
-
-    /// Returns whether a node may crash, and a state has a crash left for it.
-    pub(crate) fn has_crash_left(&self, ids: &[ComponentId], node: usize) -> bool {
-        self.may_crash(node) && self.allows(ids, EventId::new(self.own_group(), CRASH_BIT))
     }
 }

@@ -33,7 +33,7 @@ use ahash::AHashMap;
 use capacity::Losses;
 use components::LocalPart;
 use framework::Address;
-use framework::model::{self, Environment, Input, enabled};
+use framework::model::{self, CrashPoints, Environment, Input, enabled};
 use framework::sorted::SortedSet;
 use framework::testing::Delivery;
 use framework::testing::{
@@ -70,8 +70,8 @@ pub const NODES_MAX: usize = 250;
 /// An event at some node, as a number: its group and the number of the message or the own event.
 ///
 /// The groups of the first layer are the senders and, after them, the node's own events. If there are more layers, they
-/// have the same groups again: the events of layer *p* + 1 are crashes in the handlers of those of the first, just
-/// before their call *p* of persist.
+/// have the same groups again: the events of layer *p* + 1 are crashes in the handlers of those of the first, at their
+/// [crash point](CrashPoints::point) *p*.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "u32", into = "u32")]
 pub(crate) struct EventId(u32);
@@ -176,7 +176,6 @@ struct Switches {
     timers_run: bool,
     may_crash: bool,
     may_restart: bool,
-    seeks_deadlocks: bool,
 }
 
 impl Environment for Switches {
@@ -191,9 +190,6 @@ impl Environment for Switches {
     }
     fn has_restart_left(&self) -> bool {
         self.may_restart
-    }
-    fn seeks_deadlocks(&self) -> bool {
-        self.seeks_deadlocks
     }
 }
 
@@ -247,10 +243,11 @@ pub(crate) struct Space {
     ignored: Ignored,
     /// `None` if nothing may crash or restart.
     pub(crate) faults: Option<FaultRules>,
-    /// The layers of events: one, and one more for each call of persist before which a crash made a difference.
+    pub(crate) crash_points: CrashPoints,
+    /// The layers of events: one, and one more for each crash point that some handler has had.
     pub(crate) layers: usize,
-    /// Whether a handler of a node that may crash has had [idle writes](framework::model::Applied::sent_before_idle_writes).
-    pub(crate) has_idle_writes: bool,
+    /// Whether some step has changed nothing of a node but the order of its timers.
+    pub(crate) reorders_timers: bool,
     monitors: Vec<MonitorTable>,
     /// The servers that are alike, if the search makes use of that.
     pub(crate) symmetry: Option<Box<Symmetry>>,
@@ -345,7 +342,8 @@ impl Space {
             passed_over: SortedSet::new(),
             faults: rules,
             layers: 1,
-            has_idle_writes: false,
+            reorders_timers: false,
+            crash_points: settings.crash_points,
             monitors: settings.monitors.iter().map(MonitorTable::new).collect(),
             symmetry: None,
             observed: if settings.monitors.is_empty() {
@@ -553,8 +551,8 @@ impl Space {
     pub(crate) fn event(&self, node: usize, event: EventId) -> Event {
         let address = self.addresses[node];
         let (layer, base) = self.layer_of(event);
-        if let Some(persist) = layer.checked_sub(1) {
-            let during = Some(Interrupted { event: Box::new(self.event(node, base)), persist });
+        if let Some(before) = layer.checked_sub(1).map(|number| self.crash_points.point(number)) {
+            let during = Some(Interrupted { event: Box::new(self.event(node, base)), before });
             return Event::Crash { node: address, during };
         }
         if event.group() == self.own_group() {
@@ -606,7 +604,6 @@ impl Space {
             timers_run: self.delivery.may_fire(self.addresses[i]),
             may_crash: self.may_crash(i),
             may_restart: self.faults.is_some(),
-            seeks_deadlocks: self.seeks_deadlocks,
         };
         let node = &mut self.nodes[i];
         let hash = xxh3_64(bytes);

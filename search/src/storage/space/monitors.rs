@@ -274,32 +274,6 @@ impl Space {
         Ok(())
     }
 
-    /// Gives `after` the history variables that follow from those of `before` if a step sends only its first `sends` messages.
-    pub(crate) fn fold_sends(
-        &mut self,
-        (before, after): (&[ComponentId], &mut [ComponentId]),
-        (node, event): (usize, EventId),
-        sends: usize,
-    ) -> Result<(), MonitorFault> {
-        let (happened, first) = (self.event(node, event), self.monitors_start());
-        let [from, to] = [before[node], after[node]].map(|component| self.local_of(node, component) as usize);
-        let locals = &self.nodes[node].locals;
-        for (table, word) in self.monitors.iter_mut().zip(first..) {
-            let Some(history) = table.monitor.history() else { continue };
-            let step = (&*locals[from].local, &happened, &*locals[to].local);
-            let residual = observe::fold(history, &table.residuals[before[word] as usize], step, sends);
-            let residual = residual.map_err(|reason| (table.monitor.name().to_owned(), reason))?;
-            after[word] = table.intern(residual);
-        }
-        Ok(())
-    }
-
-    /// Gives a state the knowledge of another's monitors.
-    pub(crate) fn copy_monitors(&self, from: &[ComponentId], to: &mut [ComponentId]) {
-        let words = self.monitors_start()..self.width();
-        to[words.clone()].copy_from_slice(&from[words]);
-    }
-
     /// Returns the part of a state's hash that comes from its monitors.
     pub(super) fn monitors_hash(&self, ids: &[ComponentId]) -> u64 {
         let residuals = self.monitors.iter().zip(&ids[self.monitors_start()..]);

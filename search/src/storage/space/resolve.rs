@@ -233,20 +233,24 @@ impl Space {
                     Effect::Change { interruptions, .. }
                         if self.may_crash(i) && interruptions >= self.layers_max() =>
                     {
-                        let (nodes, max) = (self.len(), self.layers_max() - 1);
+                        let last = self.crash_points.point(interruptions - 1);
                         let problem = format!(
-                            "it calls `persist` {interruptions} times, and a search of {nodes} nodes can crash it before at most {max} calls"
+                            "it {last}, and a search of {} nodes cannot crash it that late; spare this node, or use fewer nodes",
+                            self.len()
                         );
                         self.problems.insert((i, local, *event), (FaultKind::Refused, problem));
                         Some(Transition::Fault)
                     }
-                    Effect::Change { local: changed, sent, interruptions, writes_idly } => {
+                    Effect::Change { local: changed, sent, interruptions } => {
                         if self.may_crash(i) {
                             self.layers = self.layers.max(1 + interruptions);
-                            self.has_idle_writes |= writes_idly;
                         }
+                        let before = local;
                         let local =
                             changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));
+                        if self.seeks_deadlocks && !self.reorders_timers && local != before {
+                            self.reorders_timers = self.differ_only_in_timer_order(i, before, local);
+                        }
                         let mut sent: Vec<_> =
                             sent.iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();
                         if !self.links.consume() {
@@ -302,6 +306,7 @@ impl Space {
                 address: self.addresses[i],
                 local: entry.local.clone(),
                 bytes: entry.bytes.clone(),
+                crash_points: self.crash_points,
             };
             Trial { subject, events: group.iter().map(|(_, _, event)| self.event(i, *event)).collect() }
         };

@@ -4,8 +4,8 @@
 
 use framework::testing::within_budget;
 
-use super::{ComponentId, EventId, OwnEvent, Space};
-use crate::model::deadlock;
+use super::{ComponentId, EventId, LocalId, OwnEvent, Space};
+use crate::model::deadlock::{self, TimerOrder};
 
 impl Space {
     /// Calls `visit` with every event that may happen in a state and is not known to change nothing: the node, the
@@ -111,12 +111,36 @@ impl Space {
         event: EventId,
         successor: Option<ComponentId>,
     ) -> bool {
-        (self.sees_all || self.is_timed()) && successor == Some(ids[node]) && self.faults_of(event) == 0 && {
-            let mut after = ids.to_vec();
-            self.advance_outboxes(&mut after, node, event)
-                && after == ids
-                && !self.may_lose_sends(node, self.sent_id(node, ids[node], event))
-        }
+        (self.sees_all || self.is_timed())
+            && successor == Some(ids[node])
+            && self.keeps_links(ids, node, event)
+    }
+
+    /// Returns whether a step uses no fault, and leaves the links that consume messages as they are.
+    fn keeps_links(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
+        let mut after = ids.to_vec();
+        self.faults_of(event) == 0
+            && self.advance_outboxes(&mut after, node, event)
+            && after == ids
+            && !self.may_lose_sends(node, self.sent_id(node, ids[node], event))
+    }
+
+    /// Returns whether two different locals of a node have the same timers in another order, and are otherwise equal.
+    pub(super) fn differ_only_in_timer_order(&self, node: usize, a: LocalId, b: LocalId) -> bool {
+        let [a, b] = [a, b].map(|id| &self.nodes[node].locals[id as usize]);
+        a.bytes.len() == b.bytes.len()
+            && a.local.timers != b.local.timers
+            && a.local.is_same_up_to_timer_order(&b.local)
+    }
+
+    /// Returns whether two components of a node are equal, apart from the order of its timers.
+    pub(super) fn is_same_up_to_timer_order(&self, node: usize, a: ComponentId, b: ComponentId) -> bool {
+        let layout = &self.layouts[node];
+        let sent = |id, to| &self.nodes[node].components.record(layout, id)[layout.out(to)];
+        a == b
+            || self.reorders_timers
+                && (0..=self.len()).all(|to| sent(a, to) == sent(b, to))
+                && self.differ_only_in_timer_order(node, self.local_of(node, a), self.local_of(node, b))
     }
 
     /// Returns whether some node may choose.
@@ -128,13 +152,14 @@ impl Space {
     /// Returns whether an expanded state is [idle](deadlock::is_idle), and no restart is left. The outcomes of its choices belong to
     /// later levels, so they are computed apart from the tables.
     pub(crate) fn is_idle(&self, ids: &[ComponentId]) -> bool {
-        self.is_idle_among(ids, |_| true)
+        self.is_idle_among(ids, TimerOrder::Counts, |_| true)
     }
 
     /// Returns the same if only some events count.
     pub(crate) fn is_idle_among(
         &self,
         ids: &[ComponentId],
+        order: TimerOrder,
         counts: impl Fn((usize, EventId)) -> bool,
     ) -> bool {
         let is_choosing = |node: usize, component: ComponentId| self.local(node, component).is_choosing();
@@ -142,6 +167,14 @@ impl Space {
         let mut ignored = Vec::new();
         let may_be_idle = self.for_each_untimed_step(ids, |node, event, next| {
             if self.crashes(event) || self.is_optional((node, event)) || self.stutters(ids, node, event, next)
+            {
+                return true;
+            }
+            let is_reordered =
+                |next| next != ids[node] && self.is_same_up_to_timer_order(node, ids[node], next);
+            if order == TimerOrder::IsIgnored
+                && next.is_some_and(is_reordered)
+                && self.keeps_links(ids, node, event)
             {
                 return true;
             }
@@ -160,6 +193,6 @@ impl Space {
             return may_be_idle;
         };
         let ignored = Vec::from_iter(ignored.into_iter().map(|(node, event)| self.event(node, event)));
-        deadlock::is_idle_without(&self.to_state(ids, system, &[]), &self.delivery, &ignored)
+        deadlock::is_idle_without(&self.to_state(ids, system, &[]), &self.delivery, &ignored, order)
     }
 }

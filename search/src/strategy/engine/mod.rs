@@ -322,6 +322,11 @@ impl<'s> Engine<'s> {
         self.stats.components = self.space.nodes.iter().map(|node| node.components.len() as u64).sum();
         self.stats.locals = self.space.nodes.iter().map(|node| node.locals.len() as u64).sum();
         self.stats.messages = self.space.messages.len() as u64;
+        for (node, tables) in self.space.nodes.iter().enumerate() {
+            if let Some(entry) = tables.locals.iter().find(|entry| entry.local.durable.is_some()) {
+                self.settings.persisting.note(node, &entry.local);
+            }
+        }
         let exhausted = verdict == Verdict::Exhausted;
         let is_too_large = matches!(verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory));
         let mut unserialized = Unserialized::default();

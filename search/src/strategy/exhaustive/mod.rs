@@ -99,8 +99,8 @@ pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
     pub(crate) undecodable: SortedSet<String>,
     pub(crate) actions: Vec<ActionUse>,
-    /// Whether it may have missed a deadlock, because a duplicate need not arrive, a link can drop a message unseen, a crash before an idle
-    /// write can prevent a send, an action is optional, or a step was excluded and not impossible.
+    /// Whether it may have missed a deadlock, because a duplicate need not arrive, a link can drop a message unseen, a crash can lose or
+    /// prevent one, timers change only their order, an action is optional, or a step was excluded and not impossible.
     pub(crate) may_miss_deadlock: bool,
     /// Whether it reached a limit without the reduction, and saw nothing that would turn that off.
     pub(crate) would_reduce: bool,
@@ -123,6 +123,8 @@ pub(crate) struct Remarks {
     pub(crate) goal_depths: Vec<Option<u32>>,
     /// See [`Bfs::has_trusted_prunes`].
     pub(crate) has_trusted_prunes: bool,
+    /// Whether it has given up the progress of a checkpoint that lacks crashes.
+    pub(crate) has_started_again: bool,
     /// The work of its last attempt.
     pub(crate) work: Work,
 }
@@ -188,10 +190,13 @@ impl Exhaustive<'_> {
             let difference = format!("it is reduced, and {reason}");
             return Err(DiskError::Different { folder: disk.folder.clone(), difference });
         }
-        self.search(starts, Peers::none(), Some(&mut files), &mut |_| true).map_err(|failure| match failure {
+        let searched = self.search(starts, Peers::none(), Some(&mut files), &mut |_| true);
+        let mut searched = searched.map_err(|failure| match failure {
             Failure::Disk(error) => error,
             Failure::Lost(_) => unreachable!("the search has no peers"),
-        })
+        })?;
+        searched.remarks.has_started_again = files.lacked_crashes;
+        Ok(searched)
     }
 
     fn first_plan(self, starts: &[State]) -> Plan {

@@ -119,7 +119,10 @@ fn check_client(engine: &mut Engine<'_>, start: &State, client: usize) -> Option
         let mut events = deliveries(&engine.space, client, &pause);
         events.push(Event::Fire { node: address, timer: timer.clone() });
 
-        let trial = Trial { subject: Subject { address, local: pause.local, bytes }, events };
+        let trial = Trial {
+            subject: Subject { address, local: pause.local, bytes, crash_points: engine.space.crash_points },
+            events,
+        };
         let mut effects = engine.pool.try_all(vec![trial], engine.settings.handler_time).ok()?.pop()?;
         let Effect::Change { local: Some((local, _)), sent, .. } = effects.pop()? else { return None };
         require(effects.iter().all(|effect| matches!(effect, Effect::None)))?;
@@ -137,11 +140,12 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
     let Engine { space, pool, settings, starts, .. } = engine;
     let address = space.addresses[client];
     let tables = &space.nodes[client];
+    let crash_points = space.crash_points;
     let mut paused = Paused::default();
 
     let mut first = lazy(start.local(client).unstarted())?;
     let sent = first.apply(address, Transition::Handle(Input::Init)).ok()?.sent;
-    let first = Subject { address, bytes: first.encode().ok()?.into(), local: Arc::new(first) };
+    let first = Subject { address, bytes: first.encode().ok()?.into(), local: Arc::new(first), crash_points };
     paused.add(&first, &sent, starts[0][client], start.local(client))?;
 
     // The successors of one step differ only in their sent messages, so any of them serves.
@@ -154,7 +158,7 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
 
     for (entry, steps) in tables.locals.iter().zip(steps).filter(|(_, steps)| !steps.is_empty()) {
         let local = Arc::new(lazy(Local::clone(&entry.local))?);
-        let before = Subject { address, local, bytes: Arc::clone(&entry.bytes) };
+        let before = Subject { address, local, bytes: Arc::clone(&entry.bytes), crash_points };
         let events = steps.keys().map(|event| space.event(client, *event)).collect();
         let trial = Trial { subject: before.clone(), events };
         let effects = pool.try_all(vec![trial], settings.handler_time).ok()?.pop()?;
@@ -163,8 +167,12 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
             match effect {
                 Effect::None => {}
                 Effect::Change { local, sent, .. } => {
-                    let after =
-                        local.map_or(before.clone(), |(local, bytes)| Subject { address, local, bytes });
+                    let after = local.map_or(before.clone(), |(local, bytes)| Subject {
+                        address,
+                        local,
+                        bytes,
+                        crash_points,
+                    });
                     paused.add(&after, &sent, hasty, space.local(client, hasty))?;
                 }
                 Effect::Panicked(_) | Effect::Unsound(_) => return None,

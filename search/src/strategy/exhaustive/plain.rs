@@ -1,5 +1,6 @@
 //! Reads from the tables of a finished breadth-first search what a query needs beyond its results.
 
+use framework::model::CrashPoints;
 use framework::testing::Predicate;
 
 use super::{Remarks, Searched, is_too_large};
@@ -33,8 +34,8 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
             || !space.links.consume() && space.messages.len() > 0
             || space.capacity.is_some()
             || space.has_unseen_drops()
-            || space.has_idle_writes
-            || starts[0].has_idle_write_in_init(settings)
+            || space.reorders_timers
+            || settings.crash_points != CrashPoints::All && settings.faults.can_crash(&starts[0])
             || actions.iter().any(|it| it.action.is_optional()));
 
     let remarks = Remarks {

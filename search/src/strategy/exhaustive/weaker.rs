@@ -6,7 +6,7 @@
 //!
 //! The coverage must be that of the real links: an invariant that applies only after a lost message is vacuous on reliable ones. The proof
 //! has seen at least what can really happen, and the real search at most that. So the real search continues until both agree. If it is
-//! exhausted first, it becomes the result. If it gives up, the report takes credit only for what really happened.
+//! exhausted first, it becomes the result. If it gives up, nobody knows, and the report says so.
 
 use std::time::Instant;
 
@@ -38,7 +38,7 @@ pub(crate) struct Weaker<'a> {
     /// Called before user code first runs on some of them.
     pub(crate) announce: Option<fn()>,
     /// Whether an invariant that applies to nothing fails the check, so that the real search may take all its budget to refute that.
-    pub(crate) is_strict: bool,
+    pub(crate) is_rigorous: bool,
 }
 
 /// A way to weaken links. Each allows all that the one before it does.
@@ -176,7 +176,7 @@ impl<'s> WeakerSearches<'s> {
         let mut unconfirmed = self.proof.iter().flat_map(|proof| proof.facts.difference(&self.real));
         unconfirmed.any(|fact| {
             self.work_after_proof < CONFIRMATION_WORK
-                || self.options.is_strict && matches!(fact, CoverageFact::InvariantApplies(_))
+                || self.options.is_rigorous && matches!(fact, CoverageFact::InvariantApplies(_))
         })
     }
 
@@ -189,7 +189,7 @@ impl<'s> WeakerSearches<'s> {
 
     /// Returns the report of the proof, with the coverage of the real links.
     pub(super) fn take_proof(&mut self) -> Option<Searched> {
-        let mut searched = self.proof.take()?.restricted_to(&self.real, self.settings);
+        let mut searched = self.proof.take()?.compared_with(&self.real, self.settings);
         if self.settings.symmetry {
             searched.results.coverage.symmetry = format!("off: {NO_SYMMETRY}");
         }

@@ -30,17 +30,17 @@ pub(super) struct Proof {
 }
 
 impl Proof {
-    /// Returns its report, without the credit for anything that the real links have not shown. Its reservations stay.
-    pub(super) fn restricted_to(self, real: &CoverageFacts, settings: &Settings) -> Searched {
+    /// Returns its report, which does not blame the model for anything that the real links have not shown.
+    pub(super) fn compared_with(self, real: &CoverageFacts, settings: &Settings) -> Searched {
         let Self { mut searched, facts } = self;
         for fact in facts.difference(real) {
-            match *fact {
+            match fact {
                 CoverageFact::InvariantApplies(number) => {
-                    let name = settings.invariants[number].name().to_owned();
-                    searched.results.coverage.vacuous_invariants.push(name.clone());
-                    searched.remarks.unconfirmed.push(name);
+                    searched.remarks.unconfirmed.push(settings.invariants[*number].name().to_owned());
                 }
-                CoverageFact::ActionHappens(number) => searched.remarks.actions[number].has_happened = false,
+                CoverageFact::UnknownReceiver(message) => {
+                    searched.results.coverage.unknown_receivers.retain(|it| it != message);
+                }
                 _ => {}
             }
         }

@@ -28,6 +28,8 @@ pub(super) struct StepMemory {
     by_local_step: Table<Dependence>,
     /// The steps that pass the invariants which read other nodes.
     with_others: WholeMemory<()>,
+    /// Memory for the image of a state.
+    image: Vec<ComponentId>,
 }
 
 /// The parts of a state that the invariants have read for one local step, apart from its node.
@@ -96,6 +98,34 @@ impl Evaluator {
         after: ComponentId,
     ) -> Option<Failure> {
         let step = Move { before, node, event, after };
+        let failure = self.check_move(properties, space, step);
+        if failure.is_none() && space.symmetry.is_some() {
+            self.check_images(properties, space, step);
+        }
+        failure
+    }
+
+    /// Ends the use of symmetry if an image fails of a step that has passed: the search would never take it.
+    fn check_images(&mut self, properties: &Properties<'_>, space: &Space, step: Move<'_>) {
+        let Some(symmetry) = space.symmetry.as_deref() else { return };
+        let mut before = std::mem::take(&mut self.steps.image);
+
+        for (permutation, _) in symmetry.exchanges() {
+            before.clear();
+            space.push_image(symmetry, step.before, permutation, &mut before);
+            let (node, event) = space.event_image((step.node, step.event), permutation);
+            let (_, after) = space.component_image((step.node, step.after), permutation);
+
+            if self.check_move(properties, space, Move { before: &before, node, event, after }).is_some() {
+                space.note_difference("a step invariant tells servers apart".to_owned());
+                break;
+            }
+        }
+        self.steps.image = before;
+    }
+
+    #[inline]
+    fn check_move(&mut self, properties: &Properties<'_>, space: &Space, step: Move<'_>) -> Option<Failure> {
         let known = self.steps.by_local_step.get(&step.local_step(space));
 
         let mut open = known.map_or(Invariants::MAX, |known| known.on_nodes | known.on_network);

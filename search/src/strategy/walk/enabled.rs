@@ -44,9 +44,6 @@ impl Environment for Situation<'_> {
     fn is_starting(&self) -> bool {
         self.world.is_starting()
     }
-    fn seeks_deadlocks(&self) -> bool {
-        self.world.rules.seeks_deadlocks
-    }
     fn is_timely(&self) -> bool {
         let guard = || Guard::of(self.world.local(self.node), self.transition.input());
         self.world.zone.as_ref().is_none_or(|zone| zone.obstacle(self.node, guard()).is_none())

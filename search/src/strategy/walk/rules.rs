@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use framework::Address;
+use framework::model::CrashPoints;
 use framework::testing::Links;
 
 use crate::config::Config;
@@ -24,7 +25,7 @@ pub(crate) struct Rules {
     pub(crate) crashes: Vec<bool>,
     /// The number of faults that may happen.
     pub(crate) budget: Used,
-    pub(crate) seeks_deadlocks: bool,
+    pub(crate) crash_points: CrashPoints,
     /// Whether the schedules' lists of events are [audited](audit).
     pub(crate) is_audited: bool,
 }
@@ -41,7 +42,7 @@ impl Rules {
             fires: addresses.iter().map(|address| delivery.may_fire(*address)).collect(),
             crashes: nodes.map(|(a, local)| settings.faults.may_crash(*a, local.node.as_ref())).collect(),
             budget: settings.faults.budget(),
-            seeks_deadlocks: settings.stuck.is_some(),
+            crash_points: settings.crash_points,
             is_audited: audit::is_on(),
             addresses,
         }

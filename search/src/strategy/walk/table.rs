@@ -1,7 +1,9 @@
 //! The events that walks have met, by number. Paths and networks are lists of [`Move`]s, so a copy of one is a `memcpy`.
 
 use framework::Address;
-use framework::testing::{EncodeError, Envelope, Event, Interrupted, Payload, PendingTimer, Sent};
+use framework::testing::{
+    CrashPoint, EncodeError, Envelope, Event, Interrupted, Payload, PendingTimer, Sent,
+};
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -141,12 +143,16 @@ impl Table {
         self.intern(event, mix(2, node as u64), Sort::Restart, (node, node))
     }
 
-    /// Returns a crash in the handler of `handled`, just before its call of persist with this number.
-    pub(crate) fn crash_in(&mut self, handled: Move, persist: usize) -> Move {
+    /// Returns a crash in the handler of `handled`.
+    pub(crate) fn crash_in(&mut self, handled: Move, before: CrashPoint) -> Move {
         let Entry { ref event, hash, delivers, .. } = self[handled];
-        let during = Some(Interrupted { event: Box::new(event.clone()), persist });
+        let during = Some(Interrupted { event: Box::new(event.clone()), before });
         let (event, node) = (Event::Crash { node: event.node(), during }, handled.node());
-        let crash = self.intern(event, mix(hash, persist as u64), Sort::Crash, (node, node));
+        let point = match before {
+            CrashPoint::Persist(number) => number as u64,
+            CrashPoint::Send(number) => !(number as u64),
+        };
+        let crash = self.intern(event, mix(hash, point), Sort::Crash, (node, node));
         self.entries[crash.id()].delivers = delivers;
         crash
     }
@@ -160,9 +166,9 @@ impl Table {
             }
             Event::Fire { timer, .. } => self.timer(node, timer.clone(), rules),
             Event::Crash { during: None, .. } => self.crash(node, rules),
-            Event::Crash { during: Some(Interrupted { event, persist }), .. } => {
+            Event::Crash { during: Some(Interrupted { event, before }), .. } => {
                 let handled = self.of_event(event, rules);
-                self.crash_in(handled, *persist)
+                self.crash_in(handled, *before)
             }
             Event::Restart { .. } => self.restart(node, rules),
         }

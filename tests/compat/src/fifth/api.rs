@@ -37,7 +37,6 @@ mod modelling {
     }
 
     typed_fields! {
-        Applied { sent_before_idle_writes: Vec<usize> }
         Departure { envelope: Envelope, sent: u64, arrives_after: Option<u64> }
         Observation<'static> { view: &View<'_>, event: &Event, requester: Option<Worker<'_>> }
         Reads { count: u64, date: bool, counter: bool, slow_wait: bool }
@@ -56,7 +55,6 @@ mod modelling {
         Action::is_optional: (&Action) -> bool;
         Action::nodes: (&Action) -> &[Address];
         Action::is_allowed_at: (&Action, &dyn Any) -> bool;
-        Local::on: (Local, Links) -> Local;
         Local::is_optional: (&Local, &PendingTimer) -> bool;
         Guidance::observing: (Guidance, fn(&mut u8, &mut Observation<'_>)) -> Guidance;
 
@@ -79,8 +77,8 @@ mod modelling {
     }
 
     fn history(history: &dyn AnyHistory, step: (&Local, &Event, &Local)) -> Result<Vec<u8>, String> {
-        let _has_seen: [bool; 2] = [history.has_seen_messages(), history.has_seen_sends()];
-        history.step_sending(&[], step, 1_usize)
+        let _has_seen: bool = history.has_seen_messages();
+        history.step(&[], step)
     }
 }
 

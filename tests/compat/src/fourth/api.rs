@@ -92,7 +92,7 @@ mod modelling {
     }
 
     typed_fields! {
-        Applied { sent_before_write: usize, cancelled: Vec<Payload> }
+        Applied { cancelled: Vec<Payload> }
         Cell { number: u64, text: String, hue: Option<u64>, is_ticked: bool }
     }
 

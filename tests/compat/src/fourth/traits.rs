@@ -29,7 +29,7 @@ macro_rules! answers_no {
 
 impl Environment for Restrictive {
     answers_no!(is_in_flight, is_connected, is_queued, timers_run, has_crash_left, has_restart_left);
-    answers_no!(is_starting, seeks_deadlocks, is_timely);
+    answers_no!(is_starting, is_timely);
 
     fn links(&self) -> Links {
         Links::Fifo

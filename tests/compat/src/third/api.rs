@@ -188,7 +188,7 @@ variants! {
     framework::model::Input<'static> { Init, Restart, Message { from, message }, Timer(_), Action(_),
         Choice(_) }
     framework::model::Output { Send(_, _), SetTimer(_), CancelTimer(_), Persist(_) }
-    framework::model::Transition<'static> { Handle(_), Crash, CrashIn { input, persist }, Stutter }
+    framework::model::Transition<'static> { Handle(_), Crash, CrashIn { input, before }, Stutter }
     framework::testing::WorkloadError { Parse { number, text, cause }, Lengths { commands, results } }
     framework::testing::Call { Send(_), SetTimer, Persist }
     runner::FailureKind { Violated { invariant, outcome, of_step }, HandlerPanicked(_), HandlerHung(_),
@@ -221,7 +221,7 @@ variants! {
     search::StepError { NoSuchNode(_), NotSent { from, to, message }, Blocked { from, to },
         OutOfOrder { from, to, first }, Choosing(_), OverBudget(_), NotPending { node, timer },
         NotYet { node, timer, first }, Untimely { node, lease }, Down(_), Up(_),
-        NoInterruption { node, handler, persist }, TimersOff(_), Panicked(_), Nondeterministic(_), Hung(_),
+        NoInterruption { node, handler, before }, TimersOff(_), Panicked(_), Nondeterministic(_), Hung(_),
         Died(_), NotSerializable(_) }
     shell::ExitCode { Success, Violated, Stuck, GoalNotFound, CannotFinish, HandlerPanicked, HandlerHung,
         PredicatePanicked, HandlerDied, Livelock, Vacuous, BudgetSpent, MemorySpent, Canceled,
@@ -252,7 +252,7 @@ methods! {
     framework::linearizability::Monitor { history, invoke, step_holding }
     framework::model::Event { transition }
     framework::model::Links { ALL, may_arrive, may_lose, removed_by }
-    framework::model::Local { admits, apply, apply_lazily, apply_unsaved, ended, may_crash, unstarted }
+    framework::model::Local { admits, apply, apply_lazily, apply_unsaved, ended, unstarted }
     framework::model::System { drift, set_drift }
     framework::model::TimerQueue { binding_leases, blocker, cancel, timed }
     framework::model::Input<'static> { handler }

@@ -14,7 +14,7 @@ mod switches;
 
 use framework::Address;
 use framework::testing::{Bound, Lab, LabOptions, Predicate};
-use search::{Liveness, Query};
+use search::{ImpliedCrash, Liveness, Query};
 use trace::file::{Options, Origin};
 
 pub use self::generated::Generated;
@@ -42,6 +42,8 @@ pub struct Job {
     pub bounds: Vec<(Bound, u64)>,
     /// The only nodes that may crash, if the user has listed them.
     pub crashing: Option<Vec<Address>>,
+    /// Whether something other than an option decides on its crashes, such as the part of a lab.
+    pub has_preset_crashes: bool,
     switches: Switches,
     /// Whether its summary ends with all facts of the report.
     is_verbose: bool,
@@ -57,6 +59,7 @@ impl Job {
         let mut query = Query::of(&setup.scenario);
         query.guidance = setup.guidance.clone();
         query.falls_back = true;
+        query.is_rigorous = true;
 
         Self {
             lab: "",
@@ -66,6 +69,7 @@ impl Job {
             query,
             bounds: Vec::new(),
             crashing: None,
+            has_preset_crashes: false,
             switches: Switches::default(),
             is_verbose: false,
             given: Vec::new(),
@@ -77,6 +81,7 @@ impl Job {
     pub fn of(lab: &dyn Lab, lab_options: LabOptions, setup: Setup) -> Self {
         let mut job = Self { lab: lab.name(), lab_options, ..Self::new(setup) };
         job.query.strict = lab.is_strict();
+        job.query.has_shared_properties = lab.has_titles();
         job
     }
 
@@ -106,7 +111,7 @@ impl Job {
     ///
     /// # Errors
     ///
-    /// When an option names a node that the system lacks.
+    /// When an option names a node that the system lacks, or allows crashes that no node may have.
     pub fn complete_query(&self) -> Result<Query, String> {
         let mut query = self.query.clone();
         let nodes = self.nodes();
@@ -119,8 +124,44 @@ impl Job {
         self.switches.apply(&mut query.settings);
         query.settings.check_addresses(&nodes)?;
 
+        self.complete_crashes(&mut query)?;
+
         query.require(&self.setup.requirements);
+        if self.setup.requirements.end.is_some() {
+            query.settings.stuck.get_or_insert_with(|| self.setup.ends().to_vec());
+        }
+
+        // A protocol that never retries is live on links that lose nothing.
+        let checks_progress = query.settings.stuck.is_some() || !query.liveness.is_empty();
+        if checks_progress && query.settings.goals.is_empty() && self.setup.scenario.system.links().may_lose()
+        {
+            query.losses.get_or_insert(1);
+        }
         Ok(query)
+    }
+
+    /// Gives a query that does not state its crashes the one that naming a node or persisting implies.
+    fn complete_crashes(&self, query: &mut Query) -> Result<(), String> {
+        let faults = &mut query.settings.faults;
+        let stays_down = self.is_given("restarts") && faults.max_restarts() == 0;
+
+        if !self.is_given("crashes") && faults.max_crashes() == 0 {
+            if faults.chosen().next().is_some() {
+                let restarts = faults.max_restarts().saturating_add(u16::from(!stays_down));
+                faults.crashes(1).restarts(restarts);
+            } else if !self.has_preset_crashes {
+                query.implied_crash =
+                    Some(if stays_down { ImpliedCrash::ForGood } else { ImpliedCrash::WithRestart });
+            }
+        }
+
+        let mut nodes = self.setup.scenario.system.nodes();
+        if faults.max_crashes() > 0 && !nodes.any(|(address, node)| faults.may_crash(address, node)) {
+            return Err(
+                "`crashes` is given, but no node may crash; let one crash, or allow no crashes".to_owned()
+            );
+        }
+        Ok(())
     }
 
     /// Returns the facts about the network and the clocks that the user may not expect.

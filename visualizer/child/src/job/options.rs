@@ -195,7 +195,7 @@ options! { |job|
         arg: flag(SEARCH),
         effect: job.query.settings.minimize = false,
     }
-    /// Let the checks of deadlock and liveness lose this many messages, and crash a node between two sends
+    /// Number of messages that the checks of deadlock and liveness may lose; 1 by default, on links that can lose any
     "lose" => Lose(messages: u16 = value_parser!(u16)) {
         arg: valued(SEARCH, "N"),
         traits: [NotForDoctor],
@@ -219,7 +219,7 @@ options! { |job|
         traits: [NotForDoctor],
         effect: job.query.keep_going = true,
     }
-    /// Fail if serde skips a field, or a property is vacuous or skips a node
+    /// Also fail on a warning that the check was weaker than asked
     "strict" => Strict {
         arg: flag(SEARCH),
         traits: [NotForDoctor],
@@ -291,9 +291,9 @@ options! { |job|
         effect: job.setup.scenario.system.set_drift(drift),
     }
 
-    /// Maximum number of crashes
+    /// Maximum number of crashes; by default, a search that passes is repeated with one among the nodes that persist
     "crashes" => Crashes(crashes: u16 = value_parser!(u16)) {
-        arg: valued(CRASHES, "N").default_value("0"),
+        arg: valued(CRASHES, "N"),
         traits: [CanBeGenerated],
         effect: {
             job.query.settings.faults.crashes(crashes);

@@ -76,12 +76,13 @@ impl<'a> Scope<'a> {
         let is_passed = *conclusion == Conclusion::Passed;
         let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_));
         let lacks_liveness = omissions.iter().any(|omission| matches!(omission, Omission::Unchecked(_)));
+        let accepts_sample = self.job.query.accept_bound && omissions.contains(&Omission::Sampled);
 
         if is_passed && !lacks_liveness && self.extent == Extent::Sample {
             return SAMPLED.to_owned();
         }
 
-        let mut word = match (is_passed, is_limited) {
+        let mut word = match (is_passed, is_limited || lacks_liveness || accepts_sample) {
             (true, false) => "passed".to_owned(),
             (true, true) => "passed within its bound".to_owned(),
             _ if results.verdict == Verdict::Canceled => "canceled".to_owned(),
@@ -99,7 +100,7 @@ impl<'a> Scope<'a> {
             Extent::All if !is_passed || is_limited || lacks_liveness => {
                 "no invariant is violated, but a part of the check is open".to_owned()
             }
-            Extent::All if omissions.contains(&Omission::Sampled) => {
+            Extent::All if accepts_sample => {
                 format!(
                     "no invariant is violated in any execution{}; liveness was only sampled",
                     self.reservations()
@@ -154,7 +155,7 @@ impl<'a> Scope<'a> {
                 | Omission::Assumed(_)
                 | Omission::Budget(_)
                 | Omission::Unmodeled(_)
-                | Omission::SkippedField(_)
+                | Omission::Dropped(_)
                 | Omission::Systems(_) => is_restricted = true,
                 _ => {}
             }
@@ -221,8 +222,13 @@ impl<'a> Scope<'a> {
         }
     }
 
+    fn is_dropped(&self, obligation: &Obligation) -> bool {
+        self.report.omissions.contains(&Omission::Dropped(obligation.name.clone()))
+    }
+
     fn checked(&self) -> Vec<String> {
-        let invariants = self.own().filter(|it| it.kind == Kind::Invariant && !it.vacuous);
+        let invariants =
+            self.own().filter(|it| it.kind == Kind::Invariant && !it.vacuous && !self.is_dropped(it));
         let invariants = Vec::from_iter(invariants.map(|it| format!("`{}`", it.name)));
         let mut checked = match invariants.len() {
             1..=NAMES_MAX => invariants,
@@ -284,9 +290,7 @@ impl<'a> Scope<'a> {
             }
         }
         unchecked.extend(Omission::phrases(others));
-        if self.job.setup.requirements.end.is_some() && self.job.query.settings.stuck.is_none() {
-            unchecked.push("deadlock, although the model has `ends_when`".to_owned());
-        } else if self.extent == Extent::All && is_of_safety_only(self.report) {
+        if self.extent == Extent::All && is_of_safety_only(self.report) {
             unchecked.push("deadlock and liveness".to_owned());
         }
         if let Some(drift) = self.job.setup.scenario.system.drift() {
@@ -381,8 +385,8 @@ impl<'a> Scope<'a> {
 
     /// Names the end states, since a goal that stays true also accepts every later deadlock.
     fn claim_on_deadlock(&self) -> String {
-        let ends = self.job.query.settings.stuck.iter().flatten();
-        let ends = Vec::from_iter(ends.map(|end| format!("`{}`", end.name())));
+        let ends = self.job.query.settings.stuck.as_deref().unwrap_or(self.job.setup.ends());
+        let ends = Vec::from_iter(ends.iter().map(|end| format!("`{}`", end.name())));
         if ends.is_empty() {
             "freedom from deadlock".to_owned()
         } else {

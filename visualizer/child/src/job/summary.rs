@@ -79,6 +79,7 @@ impl Job {
             summary.scope.extend(beyond_missed_goal(report, names));
         }
 
+        summary.notes.extend(note_on_implied_crash(report, syntax));
         if report.can_finish.iter().any(|(_, found)| !matches!(found.answer, FinishAnswer::Always { .. })) {
             summary.traps = report.finish_lines();
         }
@@ -122,14 +123,9 @@ impl Job {
         }
 
         let mut steps = Vec::new();
-        let may_lose = self.setup.scenario.system.links().may_lose();
         let has_goal = report.obligations.iter().any(|it| it.kind == ObligationKind::Goal);
         if has_goal && is_of_safety_only(report) {
-            let lose = if may_lose { " --lose 1" } else { "" };
-            steps.push(format!("if every run must reach the goal, check that with `--livelock{lose}`"));
-        }
-        if may_lose && report.omissions.contains(&Omission::Losses(0)) && !self.is_given("lose") {
-            steps.push("if a lost message must not stall the system, check that with `--lose 1`".to_owned());
+            steps.push("if every run must reach the goal, check that with `--livelock`".to_owned());
         }
         if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {
             steps.push("if the nodes must survive crashes, check that with `--crashes 1`".to_owned());
@@ -169,6 +165,21 @@ impl Job {
         }
         warnings
     }
+}
+
+/// Explains the crash that a search has tried without being asked.
+fn note_on_implied_crash(report: &Report, syntax: Syntax) -> Option<String> {
+    let nodes = match &report.details.implied_crash[..] {
+        [] => return None,
+        [node] => format!("`{node}` persists"),
+        [first, others @ ..] => {
+            format!("`{first}` and {} persist", counted(others.len() as u64, "other node"))
+        }
+    };
+    let option = if syntax == Syntax::Flags { "--crashes 0" } else { ".crashes(0)" };
+    Some(format!(
+        "{nodes}, so this search has one crash; the one without crashes (`{option}`) found no violation"
+    ))
 }
 
 /// Returns the bounds beyond which a missed goal may lie, apart from those that the verdict names.

@@ -51,6 +51,8 @@ impl Prepared {
     pub fn search_safety(&self) -> Result<(Report, ExitCode), String> {
         let mut query = self.job.complete_query()?;
         query.strategy = Strategy::Auto;
+        // It stands in for a proof, so it has the same faults.
+        query.implied_crash = None;
         query.guidance = query.guidance.without_healing();
 
         let system = &self.job.setup.scenario.system;

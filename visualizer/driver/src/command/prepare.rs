@@ -49,6 +49,7 @@ fn search_as_preset(request: &Request, job: &mut Job) {
         *job = with_auto;
     }
 
+    job.has_preset_crashes = true;
     if job.query.strategy == Strategy::Auto {
         job.set(SearchOption::AcceptBound);
         if !job.is_given("max-states") && !job.is_given("max-time") {

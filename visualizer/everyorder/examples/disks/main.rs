@@ -55,7 +55,7 @@ fn main() {
 
 #[test]
 fn the_correct_log_survives_three_crashes() {
-    check(None, Syncs::Later, 3).strict().assert_ok();
+    check(None, Syncs::Later, 3).assert_ok();
 }
 
 #[test]

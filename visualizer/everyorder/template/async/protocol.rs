@@ -87,4 +87,4 @@ fn model(options: &Options) -> Result<Model, String> {
     Ok(model.monitor(Monitor::linearizable(Counter)).goal(predicate::clients_done()))
 }
 
-pub(crate) const PROTOCOL: Protocol = Protocol::new("ticket", model).strict();
+pub(crate) const PROTOCOL: Protocol = Protocol::new("ticket", model);

@@ -11,7 +11,7 @@
 mod representative;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use framework::Address;
@@ -76,7 +76,7 @@ pub(crate) struct Symmetry {
     /// `None` unless representatives are found by sorting.
     sorting: Option<Sorting>,
     /// The first difference between servers that looked alike.
-    difference: Option<String>,
+    difference: OnceLock<String>,
 }
 
 impl Group {
@@ -444,7 +444,7 @@ impl Space {
             messages: Images::default(),
             components: Images::default(),
             outboxes: Images::default(),
-            difference: None,
+            difference: OnceLock::new(),
         };
         for ids in ids {
             for (i, component) in ids.iter().take(self.len()).enumerate() {
@@ -601,21 +601,25 @@ impl Space {
     /// Does something with the symmetry, if there is one and no difference was found. An error is the first difference.
     fn with_symmetry(&mut self, work: impl FnOnce(&mut Self, &mut Symmetry) -> Result<(), String>) {
         if let Some(mut symmetry) = self.symmetry.take() {
-            if symmetry.difference.is_none() {
-                symmetry.difference = work(self, &mut symmetry).err();
+            if symmetry.difference.get().is_none()
+                && let Err(difference) = work(self, &mut symmetry)
+            {
+                symmetry.difference = difference.into();
             }
             self.symmetry = Some(symmetry);
         }
     }
 
     /// Notes that servers which looked alike are not.
-    pub(crate) fn note_difference(&mut self, difference: String) {
-        self.with_symmetry(|_, _| Err(difference));
+    pub(crate) fn note_difference(&self, difference: String) {
+        if let Some(symmetry) = &self.symmetry {
+            symmetry.difference.get_or_init(|| difference);
+        }
     }
 
     /// Returns the first difference between servers that looked alike.
     pub(crate) fn difference(&self) -> Option<&str> {
-        self.symmetry.as_ref()?.difference.as_deref()
+        self.symmetry.as_ref()?.difference.get().map(String::as_str)
     }
 
     /// Proves that the effects of events on locals are the same, with other addresses, for all images of both. Runs the

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use framework::model::{Applied, Transition};
+use framework::model::{Applied, CrashPoints, Transition};
 use framework::testing::{EncodeError, Event, Local, Sent, guard};
 use supervisor::Activity;
 
@@ -24,7 +24,7 @@ pub(super) struct Called {
     pub(super) persisted: bool,
     /// Whether the node crashed. A crash in a handler happens only where it makes a difference.
     pub(super) crashed: bool,
-    /// The number of calls of persist, from the first, before which a crash has to be considered; 0 unless it was asked for.
+    /// See [`Applied::crash_points`]; 0 unless it was asked for.
     pub(super) interruptions: usize,
 }
 
@@ -37,11 +37,12 @@ pub(crate) struct Preview {
 /// The result of a handler, which may also have panicked.
 type Attempt = Result<Result<Called, EncodeError>, guard::Panic>;
 
-fn attempt(local: &mut Local, event: &Event, counts_interruptions: bool) -> Attempt {
+fn attempt(local: &mut Local, event: &Event, points: CrashPoints, counts_interruptions: bool) -> Attempt {
     guard::catch(|| {
         let (node, transition) = (event.node(), event.transition());
         let (Transition::Handle(input), false) = (transition, counts_interruptions) else {
-            let Applied { sent, crash_points, is_interrupted, .. } = local.apply_lazily(node, transition)?;
+            let Applied { sent, crash_points, is_interrupted, .. } =
+                local.apply_lazily(node, transition, points)?;
             let crashed = is_interrupted || matches!(transition, Transition::Crash);
             return Ok(Called { sent, persisted: false, crashed, interruptions: crash_points });
         };
@@ -89,7 +90,9 @@ impl Walker<'_> {
             return Ok(Some(Called { interruptions, ..called }));
         }
         self.running.store(self.call_number(), Ordering::Relaxed);
-        let attempt = self.world.change(step, |local, event| attempt(local, event, counts_interruptions));
+        let points = self.plan.rules.crash_points;
+        let attempt =
+            self.world.change(step, |local, event| attempt(local, event, points, counts_interruptions));
         self.running.store(0, Ordering::Relaxed);
         self.judge(attempt)
     }
@@ -112,7 +115,7 @@ impl Walker<'_> {
         }
         self.running.store(self.call_number(), Ordering::Relaxed);
         let mut local = self.world.local(step.node()).clone();
-        let attempt = attempt(&mut local, &self.world.table[step].event, false);
+        let attempt = attempt(&mut local, &self.world.table[step].event, self.plan.rules.crash_points, false);
         self.running.store(0, Ordering::Relaxed);
         Ok(self.judge(attempt)?.map(|called| Preview { after: local, sends: !called.sent.is_empty() }))
     }
@@ -144,7 +147,12 @@ impl Walker<'_> {
     /// Returns a copy of the node that was last encoded.
     fn subject(&self, node: usize) -> Subject {
         let (local, bytes) = (Arc::new(self.world.local(node).clone()), self.world.encoded[..].into());
-        Subject { address: self.plan.rules.addresses[node], local, bytes }
+        Subject {
+            address: self.plan.rules.addresses[node],
+            local,
+            bytes,
+            crash_points: self.plan.rules.crash_points,
+        }
     }
 
     /// Returns a number that tells the watchdog this call from the thread's others.

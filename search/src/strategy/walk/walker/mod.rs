@@ -202,10 +202,10 @@ impl<'p> Walker<'p> {
             return Ok(Effects::default());
         };
         if let Some(before) = before.as_ref().filter(|_| called.interruptions > 0) {
-            let persist = self.random.below(called.interruptions + 1);
-            if persist < called.interruptions {
+            let point = self.random.below(called.interruptions + 1);
+            if point < called.interruptions {
                 self.world.revert(node, before);
-                let crash = self.world.table.crash_in(step, persist);
+                let crash = self.world.table.crash_in(step, self.plan.rules.crash_points.point(point));
                 let effects = self.take(crash, false)?;
                 return if effects.happened { Ok(effects) } else { self.take(step, true) };
             }
@@ -253,6 +253,7 @@ impl<'p> Walker<'p> {
             self.fingerprint(node)?;
         }
         let local = self.world.local(node);
+        settings.persisting.note(node, local);
         let requeued = changed
             || local.timers.as_slice().len() != timers
             || !local.cancelled().is_empty()
