@@ -136,7 +136,7 @@ fn a_newcomer_implements_lab_0() {
     let content = text.lines().find_map(|line| line.strip_prefix("content ")).unwrap();
 
     // Graded on a clean handout, as `grade` does with a class.
-    let out = repository().join("target/handout-class/sample");
+    let out = repository().join(".graded/sample");
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let line = format!("grade COPY/submission.zip --handout COPY/../clean --out {}", out.display());
     // A teaching assistant's machine lacks the handout's crates, and needs a network only once.

@@ -402,7 +402,7 @@ fn the_hostile_class_in_user_namespaces() {
     grade_hostile("user-namespaces");
 }
 
-/// Grades submissions of a real lab and compares with what is due. What was compiled of the lab stays in the target folder.
+/// Grades submissions of a real lab and compares with what is due. What was compiled of the lab stays in the grading folder.
 fn grade_real(
     source: &Path,
     name: &str,
@@ -424,7 +424,7 @@ fn grade_real(
     }
     let before = fs::read_to_string(source.join("labs/clientserver/src/server.rs")).unwrap();
 
-    let out = root.join("target/handout-class").join(name);
+    let out = real::kept_folder(name);
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--jobs", jobs]);
     command.arg(class.path("class")).arg("--source").arg(source).arg("--out").arg(&out);
@@ -474,7 +474,7 @@ fn real_lab_sample() {
     grade_real(source::unoptimized(&real::repository()).path(), "sample", choose, Some(FEW), "1");
 
     // Two tests fail for one cause, which is explained once, with lines that ran.
-    let folder = real::repository().join("target/handout-class/sample/submissions/bug-append_replaces");
+    let folder = real::kept_folder("sample").join("submissions/bug-append_replaces");
     let feedback = fs::read_to_string(folder.join("feedback.txt")).unwrap();
     assert_eq!(feedback.matches("--> labs/clientserver/src/").count(), 1, "{feedback}");
     assert!(feedback.contains("most likely the one that is explained under"), "{feedback}");
@@ -494,7 +494,7 @@ fn real_lab_hidden() {
     assert!(public.contains(&format!("\"{name}\"")));
     fs::create_dir_all(class.path("hidden/tests")).unwrap();
     fs::write(class.path("hidden/tests/clientserver.rs"), public.replace(name, "hidden_variant")).unwrap();
-    let out = root.join("target/handout-class/hidden");
+    let out = real::kept_folder("hidden");
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--tests", "t01,t02"]);
     command.arg(class.path("class")).arg("--source").arg(&root).arg("--out").arg(&out);

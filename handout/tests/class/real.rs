@@ -16,6 +16,11 @@ pub(crate) fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }
 
+/// A grading folder that keeps its builds between runs. The grader refuses one in `target`.
+pub(crate) fn kept_folder(name: &str) -> PathBuf {
+    repository().join(".graded").join(name)
+}
+
 /// The due result of a submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Due {

@@ -1,4 +1,4 @@
-//! The real course, from the handout to the gradebook. Builds stay in `target/handout-term`, so only the first run is long.
+//! The real course, from the handout to the gradebook. Builds stay in `.graded/term`, so only the first run is long.
 
 use std::fs;
 use std::io::Write;
@@ -12,7 +12,7 @@ use crate::submissions::succeeds;
 const SUITES: [&str; 3] = ["shardmaster", "shardedstore", "transactions"];
 
 fn folder() -> PathBuf {
-    let folder = repository().join("target/handout-term");
+    let folder = repository().join(".graded/term");
     fs::create_dir_all(&folder).unwrap();
     folder
 }
