@@ -189,7 +189,8 @@ impl Query {
     /// Returns whether a change of the search for violations is possible, and can help. It cannot if an option asks for liveness, which
     /// needs every state.
     fn accepts(&self, change: fn(&mut Self)) -> bool {
-        if self.asked_liveness().next().is_some() || self.losses.is_some() {
+        let has_lossy_deadlocks = self.settings.stuck.is_some() && self.losses > Some(0);
+        if self.asked_liveness().next().is_some() || has_lossy_deadlocks {
             return false;
         }
 

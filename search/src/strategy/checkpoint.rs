@@ -530,7 +530,7 @@ pub(crate) fn is_crash_point(space: &Space, Miss { node, component, event }: Mis
         (&space.nodes[node].locals[space.local_of(node, component) as usize], space.event(node, event));
     let has_no_effect = || {
         let mut after = Local::clone(&before.local);
-        let applied = after.apply(event.node(), event.transition());
+        let applied = after.apply_among(event.node(), event.transition(), space.crash_points);
         applied.is_ok_and(|applied| applied.sent.is_empty())
             && after.encode().is_ok_and(|bytes| *bytes == *before.bytes)
     };

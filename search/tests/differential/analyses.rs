@@ -121,7 +121,7 @@ fn traps_are_counted_as_by_the_enumerator() {
     let is_sample = systems(250, 400, |seed| {
         let (mut case, question) = draw(seed);
         // Liveness then has further crashes, so `runs` compares the traps of such a system.
-        if case.with_all_crashes().worlds.len() > case.graph.worlds.len() {
+        if case.setup.crashes > 0 && !case.has(ReliableFifo) {
             return tally.count("other states for liveness");
         }
         let dice = &mut Dice::new(seed);

@@ -214,8 +214,22 @@ impl<'a> Comparison<'a> {
     fn compare(&self, search: Search, ways: &[Way], dice: &mut Dice, tally: &mut Tally) {
         let _doing = Doing(&|| format!("{search:?} of {:?}", self.question));
         let query = self.query(search, dice);
+        // Such a search lists its step invariants as not checked.
+        if query.settings.symmetry
+            && !query.settings.step_invariants.is_empty()
+            && !self.case.has(Duplicating)
+        {
+            return;
+        }
+
         let alone = query.run(&&self.starts[..]).unwrap();
-        if self.case.has(Duplicating) && alone.earlier.iter().chain([&alone.results]).any(is_of_liveness) {
+        let only_reorders = |results: &Results| {
+            let ends = results.trace.as_ref().map(|trace| self.case.follow(trace).1).unwrap_or_default();
+            ends.iter().any(|end| !self.case.graph.stands_still(*end))
+        };
+        let has_other_steps = self.case.has(Duplicating) || self.case.setup.crashes > 0;
+        let mut searches = alone.earlier.iter().chain([&alone.results]);
+        if searches.any(|results| is_of_liveness(results) && (has_other_steps || only_reorders(results))) {
             return self.check_with_debts(&query, &alone, tally);
         }
 
@@ -224,7 +238,8 @@ impl<'a> Comparison<'a> {
         if matches!(search, Search::Plain | Search::WithoutCommutation) {
             assert_eq!(self.digests.get_or_init(|| digests.clone()), digests);
         }
-        for way in ways {
+        let drops_steps = query.settings.symmetry && !query.settings.step_invariants.is_empty();
+        for way in ways.iter().filter(|way| !(drops_steps && matches!(way, Way::Processes(_)))) {
             let text = if query.reduce || query.settings.symmetry { report } else { fingerprint };
             for other in run(&query, &self.starts, *way, dice) {
                 assert_eq!(text(&other.results), text(&alone.results), "{way:?}");
@@ -288,7 +303,7 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Checks a report whose search for violations has left deadlock open, because a duplicate need not arrive.
+    /// Checks a report whose search for violations has left deadlock open, for example because a duplicate need not arrive.
     fn check_with_debts(&self, query: &Query, report: &Report, tally: &mut Tally) {
         let Self { case, question, answer, .. } = self;
         let is_complete = query.strategy == Strategy::Bfs && query.settings.max_states.is_none();
@@ -300,7 +315,7 @@ impl<'a> Comparison<'a> {
 
         let Some(trace) = &late[0].trace else { return tally.count("debts beyond the limit") };
         assert!(matches!(late[0].verdict, Verdict::Stuck { .. }), "{report}");
-        let (states, _) = case.follow(trace);
+        let (states, _) = case.follow_in(case.with_all_crashes(), trace);
         let last = states.last().unwrap().view();
         assert!(!question.ends.iter().flatten().any(|end| end.holds(case.setup.program, &last)), "{report}");
 
@@ -530,7 +545,12 @@ impl<'a> Comparison<'a> {
         }
         // Walks do not decode what is persisted, so they may take a repeated write of an undecodable value for a change.
         if case.is_countable() && !case.has(History) && !(case.has(Attributes) && query.strategy.samples()) {
-            assert!(states.windows(2).all(|pair| !pair[0].is_same_state(&pair[1])), "a step changes nothing");
+            // A crash in `recover` may only use up a restart.
+            let mut steps = states.windows(2).zip(&trace.events);
+            let changes = |(pair, event): (&[State], _)| {
+                !pair[0].is_same_state(&pair[1]) || found == Finding::Deadlock && Event::of(event).is_crash()
+            };
+            assert!(steps.all(changes), "a step changes nothing");
         }
         if case.setup.program.is_timed() {
             check_times(results, &query.settings);

@@ -345,8 +345,8 @@ impl<'s> Graph<'s> {
         let assumptions = engine.settings.assumptions.len();
         for (state, finding) in states.zip(findings) {
             let is_discharge = |part: &Move| matches!(part, Move::Discharge(_));
-            let is_start =
-                self.roots.get(state as usize).is_some_and(|(_, moves)| moves.iter().all(is_discharge));
+            let is_start = !self.space().has_used_faults(self.ids(state))
+                && self.roots.get(state as usize).is_some_and(|(_, moves)| moves.iter().all(is_discharge));
             let is_excluded = matches!(finding, Some(Finding::Pruned(prune)) if prune < assumptions);
             if !is_excluded && self.overfull_node(state).is_some() {
                 self.status[state as usize] = Status::Overfull;

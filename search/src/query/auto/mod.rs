@@ -263,7 +263,11 @@ fn has_checked_liveness(plain: &Report) -> bool {
 fn decides_more(auto: &Report, plain: &Report) -> bool {
     let is_limited = auto.omissions.iter().any(|it| matches!(it, Omission::States(_) | Omission::Sampled));
     match auto.conclusion {
-        Conclusion::Undecided => matches!(auto.results.verdict, Verdict::Canceled | Verdict::Exhausted),
+        // Only the sample of a healing property may be left to accept.
+        Conclusion::Undecided if auto.ledger.conclusion(false) == Conclusion::Passed => {
+            auto.results.verdict == Verdict::Exhausted && plain.results.verdict != Verdict::Exhausted
+        }
+        Conclusion::Undecided => auto.results.verdict == Verdict::Canceled,
         Conclusion::Failed | Conclusion::Trapped => true,
         _ if !is_limited => true,
         Conclusion::GoalNotFound => auto.ledger.own().any(|(.., entry)| entry.is_unreachable()),

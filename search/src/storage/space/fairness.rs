@@ -130,6 +130,11 @@ impl Space {
             && (0..self.len()).all(|node| self.is_same_up_to_timer_order(node, a[node], b[node]))
     }
 
+    /// Returns whether a crash or a restart has happened on the way to a state.
+    pub(crate) fn has_used_faults(&self, ids: &[ComponentId]) -> bool {
+        self.faults.is_some() && ids[self.len()] != 0
+    }
+
     /// Returns whether a state has a restart left.
     pub(crate) fn has_restart_left(&self, ids: &[ComponentId]) -> bool {
         self.faults.is_some() && self.allows(ids, EventId::new(self.own_group(), RESTART_BIT))

@@ -246,7 +246,7 @@ pub(crate) struct Space {
     pub(crate) crash_points: CrashPoints,
     /// The layers of events: one, and one more for each crash point that some handler has had.
     pub(crate) layers: usize,
-    /// Whether some step has changed nothing of a node but the order of its timers.
+    /// Whether some handler may have changed nothing of a node but the order of its timers.
     pub(crate) reorders_timers: bool,
     monitors: Vec<MonitorTable>,
     /// The servers that are alike, if the search makes use of that.

@@ -249,7 +249,7 @@ impl Space {
                         let local =
                             changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));
                         if self.seeks_deadlocks && !self.reorders_timers && local != before {
-                            self.reorders_timers = self.differ_only_in_timer_order(i, before, local);
+                            self.reorders_timers = self.may_only_reorder_timers(i, before, local);
                         }
                         let mut sent: Vec<_> =
                             sent.iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();

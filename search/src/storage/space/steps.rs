@@ -125,8 +125,15 @@ impl Space {
             && !self.may_lose_sends(node, self.sent_id(node, ids[node], event))
     }
 
+    /// Returns whether the handler that ends with a step may change only the order of timers. One that chooses has begun some steps ago.
+    pub(super) fn may_only_reorder_timers(&self, node: usize, before: LocalId, after: LocalId) -> bool {
+        let local = &self.nodes[node].locals[before as usize].local;
+        local.is_choosing() && local.timers.timers().len() > 1
+            || self.differ_only_in_timer_order(node, before, after)
+    }
+
     /// Returns whether two different locals of a node have the same timers in another order, and are otherwise equal.
-    pub(super) fn differ_only_in_timer_order(&self, node: usize, a: LocalId, b: LocalId) -> bool {
+    fn differ_only_in_timer_order(&self, node: usize, a: LocalId, b: LocalId) -> bool {
         let [a, b] = [a, b].map(|id| &self.nodes[node].locals[id as usize]);
         a.bytes.len() == b.bytes.len()
             && a.local.timers != b.local.timers

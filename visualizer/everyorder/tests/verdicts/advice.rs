@@ -23,7 +23,8 @@ impl Node for Chatty {
 }
 
 fn model() -> Model {
-    Model::new().node(Address::server(1), Chatty).goal(Predicate::always())
+    let is_up = Predicate::holds("it is up", |view| view.is_up(Address::server(1)));
+    Model::new().node(Address::server(1), Chatty).goal(is_up)
 }
 
 /// Returns whether the reduction and `auto` are suggested.
@@ -53,7 +54,7 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
         Check::new(model().assume(of_network)),
         Check::new(model().node(Address::server(2), Chatty).links(Links::ReliableFifo)),
         Check::new(model()).max_depth(20),
-        Check::new(model()).deadlock(),
+        Check::new(model()).deadlock().lose(0),
     ] {
         assert_eq!(advice(check.clone()), [false, true]);
         assert!(
@@ -71,7 +72,7 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
 fn nothing_is_suggested_that_would_drop_a_property() {
     assert_eq!(advice(Check::new(model()).eventually_always()), [false, false]);
     assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [true, true]);
-    assert_eq!(advice(Check::new(model()).deadlock().lose(1)), [false, false]);
+    assert_eq!(advice(Check::new(model()).deadlock()), [false, false]);
     assert_eq!(advice(Check::new(model()).guided(0)), [false, false]);
 }
 
@@ -97,9 +98,9 @@ fn each_suggested_call_decides_the_check() {
     });
 
     // `auto` is of no use to these.
-    for check in [limited.clone().eventually_always(), limited.clone().deadlock().reduce()] {
+    for check in [limited.clone().eventually_always().lose(0), limited.clone().deadlock().lose(0).reduce()] {
         follow(&check, ".max_states(30_000)", |check| check.max_states(30_000));
     }
-    follow(&limited.clone().deadlock().reduce(), ".accept_bound()", Check::accept_bound);
+    follow(&limited.clone().deadlock().lose(0).reduce(), ".accept_bound()", Check::accept_bound);
     assert!(!limited.eventually_always().run().to_string().contains("accept_bound"));
 }

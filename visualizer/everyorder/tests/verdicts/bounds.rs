@@ -61,7 +61,7 @@ fn with_perfect_detector(answers: bool) -> Model {
 fn a_client_that_hangs_under_an_assumption_does_not_pass() {
     for check in [Check::deadlock, Check::livelock, Check::eventually_always] {
         let with_crash = |answers| {
-            check(Check::new(with_perfect_detector(answers).goal(done())).strict()).configure(|settings| {
+            check(Check::new(with_perfect_detector(answers).goal(done())).lose(0)).configure(|settings| {
                 settings.faults.crashes(1).node(CLIENT, false);
             })
         };
@@ -117,8 +117,9 @@ fn an_edited_prune_is_noticed_even_if_it_cuts_as_many_states() {
 #[test]
 fn a_property_and_its_negation_do_not_both_hold() {
     for answers in [false, true] {
-        let holds =
-            |property| Check::new(with_perfect_detector(answers).eventually_always(property)).run().is_ok();
+        let holds = |property| {
+            Check::new(with_perfect_detector(answers).eventually_always(property)).lose(0).run().is_ok()
+        };
         assert_eq!([done(), done().not()].map(holds), [answers, !answers]);
     }
 }
@@ -160,10 +161,16 @@ fn a_prune_bounds_a_counter_soundly() {
     assert!(report.to_string().contains("the prune `at 5` cuts a run short"), "{report}");
 
     let unanswered = Check::new(counter().leads_to(at(3), at(1))).prune(at(5));
+    assert_eq!(unanswered.clone().run().conclusion(), Conclusion::Undecided);
+
+    let accepted = Check::new(counter().leads_to(at(3), at(1)).goal(at(3))).prune(at(5)).accept_bound();
+    let report = accepted.clone().run();
     assert!(
-        unanswered.clone().run().left_out().contains(&Omission::Unchecked("at 3 leads to at 1".to_owned()))
+        report.to_string().starts_with("passed within its bound, but liveness is inconclusive"),
+        "{report}"
     );
-    assert_eq!(unanswered.strict().run().conclusion(), Conclusion::Vacuous);
+    assert!(report.left_out().contains(&Omission::Unchecked("at 3 leads to at 1".to_owned())));
+    assert_eq!(accepted.strict().run().conclusion(), Conclusion::Vacuous);
 }
 
 #[test]

@@ -104,20 +104,19 @@ fn a_missed_goal_is_a_failure_only_if_the_capacity_has_cut_nothing() {
 }
 
 #[test]
-fn a_step_that_never_finds_room_is_named_and_fails_a_strict_check() {
+fn a_step_that_never_finds_room_is_named_and_prevents_a_pass() {
     // The messages of the first are too many for any link, and those of the second for what is in flight.
     let burst = Check::new(transfer(3));
     let batch = Check::new(work([1, 2, 3, 4]));
     for check in
         [burst.clone(), burst.clone().links(Links::Fifo), burst.auto(), batch.clone(), batch.symmetry()]
     {
-        let text = concludes(Passed, check.clone().capacity(2));
+        let text = concludes(Vacuous, check.clone().capacity(2));
         assert!(
             text.contains("finds no room in any state") && text.contains("raise `capacity` to 3"),
             "{text}"
         );
 
-        concludes(Vacuous, check.clone().capacity(2).strict());
         concludes(Passed, check.capacity(3).strict());
     }
 }

@@ -269,16 +269,15 @@ fn relays(value: Option<u8>, last: Address) -> Model {
 }
 
 #[test]
-fn on_reliable_links_a_crash_precedes_every_persist() {
+fn on_reliable_links_a_crash_precedes_every_send() {
     let whole = Predicate::for_each::<Relay>("whole", |_, it| (it.received != [1, 3]).into());
     let check = |value| {
         let model = relays(value, SECOND).invariant(whole.clone()).links(Links::ReliableFifo);
         Check::new(model).crashes(1).crashing([FIRST])
     };
-    for value in [0, 1] {
-        strategies::all(|| check(Some(value))).for_each(|check| check.assert_violates("whole"));
+    for value in [None, Some(0), Some(1)] {
+        strategies::all(|| check(value)).for_each(|check| check.assert_violates("whole"));
     }
-    assert_names(check(None), &Omission::CrashesBetweenSends);
 }
 
 #[test]
@@ -289,32 +288,32 @@ fn so_it_does_on_other_links_for_deadlock_and_liveness() {
     };
     let (first, last) = (has(SECOND, 1), has(THIRD, 2));
     for links in [Links::Duplicating, Links::AtMostOnce, Links::Fifo] {
-        let check = |model: Model| Check::new(model.links(links)).crashes(1).crashing([FIRST]);
+        let check = |model: Model| Check::new(model.links(links)).lose(0).crashes(1).crashing([FIRST]);
         let leads_to = |value| check(relays(value, THIRD).leads_to(first.clone(), last.clone()));
         let deadlock = |value| check(relays(value, THIRD).goal(last.clone())).deadlock();
-        for value in [0, 1] {
-            leads_to(Some(value)).assert_violates("has 1 leads to has 2");
-            deadlock(Some(value)).assert_violates("no deadlock");
+        for value in [None, Some(0), Some(1)] {
+            leads_to(value).assert_violates("has 1 leads to has 2");
+            deadlock(value).assert_violates("no deadlock");
+            leads_to(value).crashes(0).assert_ok();
         }
-        assert_names(leads_to(None), &Omission::CrashesBetweenSends);
-        assert_names(deadlock(None), &Omission::CrashesBetweenSends);
-        assert!(!leads_to(None).lose(0).run().is_ok());
     }
 }
 
 #[test]
-fn an_invariant_that_sees_messages_on_their_way_is_named() {
+fn an_invariant_that_sees_messages_on_their_way_gets_every_crash() {
     let sent = HistoryVariable::new(0, |count, step| *count += step.sent::<u8>().len());
     let both = sent.invariant("both or none", |count, _| (*count != 1).into());
     let crashing = |model| Check::new(model).crashes(1).restarts(0).crashing([FIRST]);
-    assert_names(crashing(relays(Some(0), THIRD).monitor(both)), &Omission::CrashesBetweenSends);
+    for value in [None, Some(0)] {
+        crashing(relays(value, THIRD).monitor(both.clone())).assert_violates("both or none");
+    }
 
     let has = |number| move |view: &View<'_>| view.any_message::<u8>(|_, _, it| *it == number);
     let together = Predicate::holds("1", has(1)).implies(&Predicate::holds("2", has(2))).named("together");
     let model = || relays(None, THIRD).invariant(together.clone());
     let lost = Omission::LostMessages("together".to_owned());
-    strategies::all(|| Check::new(model())).for_each(|check| assert_names(check, &lost));
-    assert_names(crashing(model()), &Omission::CrashesBetweenSends);
+    strategies::all(|| Check::new(model()).crashes(0)).for_each(|check| assert_names(check, &lost));
+    strategies::all(|| crashing(model())).for_each(|check| check.assert_violates("together"));
     assert!(!crashing(relays(None, THIRD)).run().left_out().contains(&Omission::CrashesBetweenSends));
 }
 
@@ -333,7 +332,6 @@ fn a_history_does_not_see_the_sends_that_a_crash_prevents() {
             let model = relays(None, THIRD).links(links).leads_to(arrived.clone(), was_sent(number));
             Check::new(model).crashes(1).crashing([FIRST])
         };
-        check(2).strict().assert_ok();
         check(2).lose(0).assert_violates("1 arrives leads to 2 is sent");
         check(1).lose(0).strict().assert_ok();
     }

@@ -154,16 +154,16 @@ fn a_retry_is_owed_even_if_it_changes_nothing() {
 fn an_endless_exchange_stays_owed_until_a_message_is_lost() {
     let model = visit(Retry::OnBusy, true);
     for check in checks(&model) {
-        concludes(Passed, check.strict());
+        concludes(Passed, check.lose(0));
     }
-    concludes(Failed, Check::new(model).livelock().lose(1));
+    concludes(Failed, Check::new(model).livelock());
 }
 
 #[test]
 fn a_crash_in_a_handler_that_changes_nothing_ends_the_exchange() {
-    let check = Check::new(visit(Retry::OnBusy, true)).livelock().crashes(1).crashing([DOOR]);
+    let check = Check::new(visit(Retry::OnBusy, true)).livelock().lose(0);
     concludes(Passed, check.clone());
-    concludes(Failed, check.lose(0));
+    concludes(Failed, check.crashing([DOOR]));
 }
 
 #[test]
@@ -222,5 +222,5 @@ fn a_goal_that_needs_a_late_delivery_stays_reachable() {
 fn a_limit_counts_a_state_once_whatever_it_owes() {
     let check = Check::new(visit(Retry::OnBusy, true));
     let states = check.clone().run().results.stats.states;
-    concludes(Passed, check.eventually_always().max_states(states));
+    concludes(Passed, check.eventually_always().lose(0).max_states(states));
 }

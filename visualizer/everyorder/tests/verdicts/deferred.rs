@@ -87,7 +87,7 @@ fn symmetry_finds_each_goal_at_its_least_depth() {
 #[test]
 fn a_property_that_holds_is_established_with_each_option() {
     for option in OPTIONS {
-        let report = option(Check::new(copies(1).eventually_always(equal()))).strict().run();
+        let report = option(Check::new(copies(1).eventually_always(equal()))).lose(0).run();
         let property = report.obligations().iter().find(|it| it.name == PROPERTY).unwrap();
         assert!(report.is_ok() && property.status == Status::Exhausted, "{report}");
     }
@@ -101,14 +101,18 @@ fn keep_going_reports_liveness_beside_an_invariant() {
 }
 
 #[test]
-fn a_pass_says_first_that_liveness_reached_its_limit() {
+fn liveness_at_its_limit_passes_only_with_an_accepted_bound() {
     for option in [Check::auto, Check::reduce] {
         let model = chatty(30, 3).invariant(below(4)).eventually_always(below(4));
         let check = option(Check::new(model).max_states(20_000));
+        assert_eq!(check.clone().run().conclusion(), Conclusion::Undecided);
+
+        let check = check.accept_bound();
         let report = check.clone().run();
 
         assert!(
-            report.is_ok() && report.to_string().starts_with("passed, but liveness is inconclusive"),
+            report.is_ok()
+                && report.to_string().starts_with("passed within its bound, but liveness is inconclusive"),
             "{report}"
         );
         assert!(report.left_out().contains(&Omission::Unchecked("eventually always below".to_owned())));
@@ -127,9 +131,10 @@ fn a_check_that_decides_none_of_its_properties_does_not_pass() {
     assert_eq!(unhealed.clone().run().conclusion(), Conclusion::Failed, "without options, `auto` continues");
     let unhealed = unhealed.strategy(everyorder::Strategy::Bfs, 0);
 
-    for check in
-        [too_large.clone().auto(), too_large.reduce(), pruned.clone(), pruned.accept_bound(), unhealed]
-    {
+    for check in [too_large.clone().auto(), too_large.clone().reduce(), pruned.clone()] {
+        assert_eq!(check.run().conclusion(), Conclusion::Undecided);
+    }
+    for check in [too_large.auto().accept_bound(), pruned.accept_bound(), unhealed] {
         let report = check.run();
         assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
         assert!(report.to_string().lines().next().unwrap().contains("has decided no property"), "{report}");
@@ -183,10 +188,7 @@ fn no_advice_leads_to_a_pass_that_leaves_liveness_open() {
     let advice =
         Vec::from_iter(report.lines().filter(|line| line.starts_with("next:") || line.starts_with("or:")));
     assert!(advice.iter().any(|line| line.contains(".auto()")), "{report}");
-    assert!(
-        advice.iter().all(|line| line.contains(".strict()") && !line.contains("accept_bound")),
-        "{report}"
-    );
+    assert!(advice.iter().all(|line| !line.contains("accept_bound")), "{report}");
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn race(last_lap: u8, fidgets: bool, links: Links) -> Check {
     }
 
     let all_finish = Predicate::for_each("all finish", |_, it: &Runner| (it.laps == LAPS).into());
-    Check::new(model.eventually_always(all_finish)).max_states(20_000)
+    Check::new(model.eventually_always(all_finish)).lose(0).max_states(20_000)
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn a_deadlock_that_dives_miss_is_found_within_the_limit() {
         model = model.node(Address::server(number), Gambler { tosses: 1, ruin });
     }
 
-    let check = Check::new(model).deadlock().max_states(600_000).accept_bound();
+    let check = Check::new(model).lose(0).max_states(600_000).accept_bound();
     let report = concludes(Failed, check);
     assert!(report.contains("a duplicate of"), "{report}");
 }

@@ -72,7 +72,7 @@ fn words(text: &str) -> String {
 
 #[test]
 fn a_pass_that_rests_on_a_goal_says_so() {
-    let text = words(&concludes(Passed, Check::new(service(1)).deadlock().strict()));
+    let text = words(&concludes(Passed, Check::new(service(1)).deadlock().lose(0)));
     assert!(text.contains("that every execution that stops satisfies `it was served`"), "{text}");
     assert!(!text.contains("freedom from deadlock"), "{text}");
 }
@@ -80,13 +80,13 @@ fn a_pass_that_rests_on_a_goal_says_so() {
 #[test]
 fn end_states_take_the_place_of_goals_in_every_search() {
     let protocol = Protocol::new("service", |_| Ok(service(1).ends_when(is_idle())));
-    let check = Check::of(&protocol, Options::default()).deadlock();
+    let check = Check::of(&protocol, Options::default());
     for check in [check.clone(), check.clone().auto(), check.clone().random(1), check.lose(0)] {
         let text = concludes(Failed, check);
         assert!(text.starts_with("deadlock") && text.contains("no request is waiting"), "{text}");
     }
 
-    let text = words(&concludes(Passed, Check::new(service(2).ends_when(is_idle())).deadlock().strict()));
+    let text = words(&concludes(Passed, Check::new(service(2).ends_when(is_idle())).lose(0)));
     assert!(text.contains("stops satisfies `no request is waiting`"), "{text}");
 }
 
@@ -100,10 +100,4 @@ fn any_of_several_end_states_is_enough_and_goals_are_still_required() {
         assert!(!concludes(Passed, check(workers)).contains("warning"));
     }
     concludes(GoalNotFound, check(0));
-}
-
-#[test]
-fn end_states_without_the_check_are_listed_as_not_checked() {
-    let text = words(&concludes(Passed, Check::new(service(1).ends_when(is_idle()))));
-    assert!(text.contains("; deadlock"), "{text}");
 }

@@ -67,11 +67,11 @@ fn arrivals() -> [Predicate; 3] {
 fn liveness_reads_a_history_variable() {
     let [first, second, both] = arrivals();
     let holding = model().leads_to(voted(), both.clone());
-    Check::new(holding.eventually_always(first.or(&second).and(&both))).strict().assert_ok();
+    Check::new(holding.eventually_always(first.or(&second).and(&both))).lose(0).assert_ok();
 
     let verdict = |check: Check| check.run().results.verdict.word();
-    assert_eq!(verdict(Check::new(model().leads_to(first.clone(), second))), "stuck");
-    assert_eq!(verdict(Check::new(model().eventually_always(first.not()))), "stuck");
+    assert_eq!(verdict(Check::new(model().leads_to(first.clone(), second)).lose(0)), "stuck");
+    assert_eq!(verdict(Check::new(model().eventually_always(first.not())).lose(0)), "stuck");
     assert_eq!(verdict(Check::new(model().leads_to(voted(), both)).lose(1)), "stuck");
 }
 
@@ -87,9 +87,8 @@ fn an_invariant_cannot_read_one_through_a_predicate() {
 
 #[track_caller]
 fn assert_suspicious(check: Check, omission: &Omission) {
-    let report = check.clone().run();
-    assert!(report.is_ok() && report.left_out().contains(omission), "{report}");
-    assert_eq!(check.strict().run().conclusion(), Conclusion::Vacuous);
+    let report = check.run();
+    assert!(report.conclusion() == Conclusion::Vacuous && report.left_out().contains(omission), "{report}");
 }
 
 #[test]
@@ -123,7 +122,9 @@ fn a_goal_or_a_response_of_another_node_type_is_vacuous() {
         (model().leads_to(voted(), other.clone()), "voted leads to other"),
         (model().eventually_always(other), "eventually always other"),
     ] {
-        assert_suspicious(Check::new(model), &Omission::Vacuous(name.to_owned()));
+        let has_liveness = name.contains(' ');
+        let check = if has_liveness { Check::new(model).lose(0) } else { Check::new(model) };
+        assert_suspicious(check, &Omission::Vacuous(name.to_owned()));
     }
 }
 
@@ -158,7 +159,7 @@ fn a_wrong_type_is_found_wherever_a_property_asks_for_it() {
                 assert_suspicious(check, &Omission::Vacuous("wrong".to_owned()));
             }
         }
-        let triggered = Check::new(model().leads_to(property, voted()));
+        let triggered = Check::new(model().leads_to(property, voted())).lose(0);
         assert_suspicious(triggered, &Omission::Vacuous("wrong leads to voted".to_owned()));
     }
     let right = Predicate::holds("sent", |view| view.any_message::<Message>(|_, _, _| true));
@@ -170,5 +171,8 @@ fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
     let check = Check::new(model().goal(voted()).leads_to(voted(), voted().not().named("forgets")));
     let walks = check.guided(0).max_states(100).accept_bound();
     assert_eq!(walks.clone().run().conclusion(), Conclusion::Failed);
-    assert_suspicious(walks.prune(voted()), &Omission::Unchecked("voted leads to forgets".to_owned()));
+
+    let pruned = walks.prune(voted());
+    assert!(pruned.clone().run().left_out().contains(&Omission::Unchecked("voted leads to forgets".to_owned())));
+    assert_eq!(pruned.strict().run().conclusion(), Conclusion::Vacuous);
 }

@@ -246,12 +246,13 @@ fn auto_gives_a_strict_check_the_same_verdict() {
 }
 
 #[test]
-fn an_endless_system_keeps_its_proof_without_the_credit_for_weaker_links() {
+fn an_endless_system_keeps_its_proof_with_a_doubt_about_what_only_weaker_links_show() {
     let model = repaired(Surprise::Gap).node(Address::server(5), Stream { entries: 1, retries: true });
     let check = Check::new(model).auto().max_states(50_000);
 
     let report = check.clone().run();
     assert_eq!(report.conclusion(), Passed, "{report}");
-    assert!(report.left_out().iter().any(|it| matches!(it, Omission::NeverHappened(_))), "{report}");
+    assert!(report.left_out().iter().any(|it| matches!(it, Omission::Doubt(_))), "{report}");
+    assert!(!report.left_out().iter().any(|it| matches!(it, Omission::Vacuous(_))), "{report}");
     assert!(concludes(Vacuous, check.strict()).contains("is proved, but it applied only on weaker links"));
 }

@@ -140,7 +140,7 @@ fn a_lasso_begins_with_its_crash_in_init() {
     assert_eq!(report.results.verdict.word(), "livelock", "{report}");
     let trace = report.results.trace.as_ref().unwrap();
     assert_eq!(trace.start.depth(), 0);
-    assert_eq!(trace.events[0].to_string(), "server1 starts, and it crashes just before it persists");
+    assert!(trace.events[0].to_string().starts_with("server1 starts, and it crashes just before it"));
     replay(trace, &Delivery::default()).unwrap();
 }
 

@@ -64,21 +64,26 @@ fn a_crash_can_fall_between_the_sends_of_any_init() {
     for saves_in_init in [false, true] {
         let peer = Peer { messages: vec![1], saves_in_init, ..Peer::default() };
         for check in [Check::deadlock, Check::livelock] {
-            assert_eq!(verdict(check(Check::new(model(&peer)).crashes(1))), "exhausted", "{peer:?}");
+            assert_eq!(verdict(check(Check::new(model(&peer)).crashes(0)).lose(0)), "exhausted", "{peer:?}");
             for chooses_in_init in [false, true] {
                 let peer = Peer { chooses_in_init, ..peer.clone() };
-                assert_eq!(verdict(check(Check::new(model(&peer)).crashes(1)).lose(0)), "stuck", "{peer:?}");
+                assert_eq!(
+                    verdict(check(Check::new(model(&peer)).crashing([SENDER])).lose(0)),
+                    "stuck",
+                    "{peer:?}"
+                );
             }
         }
     }
 }
 
 #[test]
-fn a_crash_at_an_open_choice_loses_no_message() {
-    let peer = Peer { messages: vec![1], chooses_on_message: true, ..Peer::default() };
-    for &links in Links::ALL {
-        for model in [model(&peer), model(&peer).assume(Predicate::always())] {
-            Check::new(model).links(links).crashes(1).livelock().can_finish().eventually_always().assert_ok();
+fn a_crash_inside_a_handler_loses_its_message() {
+    for chooses_on_message in [false, true] {
+        let peer = Peer { messages: vec![1], chooses_on_message, ..Peer::default() };
+        for &links in Links::ALL {
+            let check = Check::new(model(&peer)).links(links).livelock().lose(0).sparing(SENDER);
+            assert_eq!([0, 1].map(|count| verdict(check.clone().crashes(count))), ["exhausted", "stuck"]);
         }
     }
 }
@@ -88,10 +93,10 @@ fn a_fifo_link_can_drop_a_message_that_equals_a_later_one() {
     for messages in [vec![1, 1], vec![1, 2], vec![1, 2, 1]] {
         let model = model(&Peer { messages, ..Peer::default() });
         for check in [Check::deadlock, Check::livelock] {
-            let on = |links| verdict(check(Check::new(model.clone()).links(links)));
+            let on = |links| verdict(check(Check::new(model.clone()).links(links).lose(0).crashes(0)));
             assert_eq!([Links::Fifo, Links::ReliableFifo].map(on), ["stuck", "exhausted"]);
         }
-        assert!(!Check::new(model).links(Links::Fifo).can_finish().run().is_ok());
+        assert!(!Check::new(model).links(Links::Fifo).lose(0).crashes(0).can_finish().run().is_ok());
     }
 }
 
@@ -100,7 +105,7 @@ fn a_fifo_link_drops_equal_messages_only_when_a_later_one_arrives() {
     let heard =
         Predicate::holds("heard", |view| view.node::<Peer>(RECEIVERS[0]).is_some_and(|it| it.received > 0));
     let model = model(&Peer { messages: vec![1, 1], ..Peer::default() }).eventually_always(heard);
-    let losing = |count| verdict(Check::new(model.clone()).links(Links::Fifo).lose(count));
+    let losing = |count| verdict(Check::new(model.clone()).links(Links::Fifo).crashes(0).lose(count));
     assert_eq!([1, 2].map(losing), ["exhausted", "stuck"]);
 }
 
@@ -165,14 +170,15 @@ fn juggling(juggler: Juggler) -> Model {
 fn a_crash_can_precede_a_send_to_an_address_without_a_node() {
     let up = Predicate::holds("up", |view| view.is_up(SENDER));
     let model = juggling(Juggler { to: RECEIVERS[0], saves: false }).goal(up);
-    let check = Check::new(model).crashes(1).livelock();
-    assert_eq!([check.clone(), check.lose(0)].map(verdict), ["exhausted", "stuck"]);
+    let check = Check::new(model).livelock().lose(0).restarts(1);
+    assert_eq!([check.clone().crashes(0), check.crashes(1)].map(verdict), ["exhausted", "stuck"]);
 }
 
 #[test]
 fn a_crash_can_interrupt_a_handler_that_changes_nothing() {
     let kept =
         Predicate::holds("kept", |view| view.durable(SENDER).is_none() || !view.envelopes().is_empty());
-    let check = Check::new(juggling(Juggler { to: SENDER, saves: true }).eventually_always(kept)).crashes(1);
-    assert_eq!([check.clone(), check.lose(0)].map(verdict), ["exhausted", "stuck"]);
+    let check =
+        Check::new(juggling(Juggler { to: SENDER, saves: true }).eventually_always(kept)).lose(0).restarts(1);
+    assert_eq!([check.clone().crashes(0), check.crashes(1)].map(verdict), ["exhausted", "stuck"]);
 }

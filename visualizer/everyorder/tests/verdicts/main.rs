@@ -13,6 +13,7 @@ mod clients;
 mod crash_options;
 mod crashes;
 mod debts;
+mod defaults;
 mod deferred;
 mod dives;
 mod ends;

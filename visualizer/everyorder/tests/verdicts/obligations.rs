@@ -134,7 +134,10 @@ fn a_pass_lists_every_obligation() {
         "reached: goal `all clients are done`",
         "not checked: crashes; lost messages, for liveness",
     ];
-    assert_eq!(list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().verbose().run()), expected);
+    assert_eq!(
+        list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().lose(0).verbose().run()),
+        expected
+    );
 }
 
 #[test]
@@ -188,9 +191,10 @@ fn a_history_variable_is_a_monitor_too() {
 
 #[test]
 fn without_a_monitor_a_pass_names_idle_clients() {
-    for check in
-        [Check::new(model(Bug::Lies, 1).invariant(results_ok())), Check::new(model(Bug::Hangs, 1)).deadlock()]
-    {
+    for check in [
+        Check::new(model(Bug::Lies, 1).invariant(results_ok())),
+        Check::new(model(Bug::Hangs, 1)).deadlock().lose(0),
+    ] {
         let report = check.run();
         assert!(report.is_ok() && report.left_out().contains(&Omission::IdleClients), "{report}");
     }
@@ -230,7 +234,8 @@ fn healing_is_only_ever_sampled() {
         assert!(report.is_ok(), "{report}");
         report.obligations().iter().find(|it| it.kind == ObligationKind::Healing).unwrap().status.clone()
     };
-    let report = check.clone().strategy(Strategy::Auto, 0).strict().run();
+    assert_eq!(check.clone().auto().run().conclusion(), Conclusion::Undecided);
+    let report = check.clone().auto().accept_bound().strict().run();
     assert_eq!((healing(&report), &report.results.verdict), (Status::Sampled, &Verdict::Exhausted));
     assert_eq!(
         report.left_out(),

@@ -3,8 +3,6 @@
 use std::time::Duration;
 
 use everyorder::runner::{self, Run};
-use everyorder::search::{Delivery, Settings, State, Target};
-use everyorder::testing::Event;
 use everyorder::{Action, Address, Check, Context, Drift, Durable, Links, Model, Node, Predicate, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -64,54 +62,22 @@ fn saver(cause: Cause, links: Links) -> Model {
 
 /// The searches that can look for deadlocks.
 fn deadlock_checks(model: &Model) -> [Check; 2] {
-    let check = || Check::new(model.clone()).crashes(1).deadlock();
+    let check = || Check::new(model.clone()).crashes(1).deadlock().lose(0);
     let [random, ..] = strategies::sampling(check);
     [check(), random]
 }
 
 #[test]
-fn a_crash_at_a_choice_loses_no_message_and_spends_no_action() {
-    for cause in [Cause::Message, Cause::Action] {
+fn a_crash_at_a_choice_loses_its_message_or_spends_its_action() {
+    for cause in [Cause::Init, Cause::Message, Cause::Action] {
         for links in Links::ALL {
-            deadlock_checks(&saver(cause, *links)).into_iter().for_each(strategies::assert_passes);
+            for check in deadlock_checks(&saver(cause, *links)) {
+                let report = check.clone().sparing(SENDER).run();
+                assert!(matches!(report.results.verdict, Verdict::Stuck { .. }), "{report}");
+                strategies::assert_passes(check.crashes(0));
+            }
         }
     }
-}
-
-#[test]
-fn a_crash_at_a_choice_of_init_is_a_deadlock() {
-    for check in deadlock_checks(&saver(Cause::Init, Links::Fifo)) {
-        let report = check.run();
-        assert!(matches!(report.results.verdict, Verdict::Stuck { .. }), "{report}");
-    }
-}
-
-#[test]
-fn a_safety_search_and_a_step_still_crash_at_a_choice() {
-    let model = saver(Cause::Message, Links::Fifo);
-    let states = |check: Check| check.crashes(1).run().results.stats.states;
-    assert!(states(Check::new(model.clone())) > states(Check::new(model.clone()).deadlock()));
-
-    let delivery = Delivery::default();
-    let start = State::initial(model.system()).unwrap();
-    let choosing = start.step(&start.events(&delivery)[0], &delivery).unwrap();
-    assert!(choosing.local(1).is_choosing());
-    choosing.step(&Event::Crash { node: RECEIVER, during: None }, &delivery).unwrap();
-}
-
-#[test]
-fn minimization_does_not_crash_at_a_choice() {
-    let start = State::initial(saver(Cause::Message, Links::Fifo).system()).unwrap();
-    let settings = Settings::default().crashes(1).restarts(1);
-    let arrival = start.events(&settings.delivery).remove(0);
-    let events = [arrival, Event::Crash { node: RECEIVER, during: None }, Event::Restart { node: RECEIVER }];
-    let end =
-        events.iter().fold(start.clone(), |state, event| state.step(event, &settings.delivery).unwrap());
-    assert_eq!(end.events(&settings.delivery), []);
-
-    let settings = Settings { stuck: Some(Vec::new()), ..settings };
-    let verdict = Verdict::Stuck { outcome: false.into() };
-    assert!(!Target::new(&verdict, &settings).is_reached_by(&start, &events));
 }
 
 /// Chooses when its first timer fires, while a lease of ten seconds is behind that in the queue.

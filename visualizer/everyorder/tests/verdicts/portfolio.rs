@@ -304,7 +304,7 @@ fn healing_runs_go_on_after_a_reduced_search() {
         Healing::new("counts").until(|view, _| view.nodes::<Chatty>().all(|(_, it)| it.count <= 3).into());
     let model = chatty(30, 3).guidance(Guidance::default().with_healing(healing));
     let report = Check::new(model).auto().max_states(100_000).verbose().run().to_string();
-    assert!(report.starts_with("passed: ") && report.contains("in 100,000 steps"), "{report}");
+    assert!(report.contains("and exhausted 1") && report.contains("in 100,000 steps"), "{report}");
 }
 
 #[test]

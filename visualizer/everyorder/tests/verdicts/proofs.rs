@@ -195,7 +195,8 @@ fn a_loop_of_several_steps_is_unrolled_unless_it_is_cut() {
     for links in [Links::AtMostOnce, Links::Fifo] {
         let check = |model| Check::new(model).links(links).reduce().max_states(100);
         concludes(Conclusion::Passed, check(model()));
-        concludes(Conclusion::Passed, check(model().invariant(few.clone()).assume(early.clone())));
+        // Before the second tick nothing reaches the sink.
+        concludes(Conclusion::Vacuous, check(model().invariant(few.clone()).assume(early.clone())));
 
         let report = check(model().invariant(few.clone())).run();
         assert_eq!(report.results.trace.as_ref().unwrap().events.len(), 5 * 3 + 5, "{report}");

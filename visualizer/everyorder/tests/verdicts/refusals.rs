@@ -23,7 +23,9 @@ impl Node for Idle {
 }
 
 fn model() -> Model {
-    Model::new().node(Address::server(1), Idle).goal(Predicate::always())
+    Model::new()
+        .node(Address::server(1), Idle)
+        .goal(Predicate::holds("it is up", |view| view.is_up(Address::server(1))))
 }
 
 fn check() -> Check {
@@ -51,15 +53,6 @@ fn walks_refuse_reductions_in_either_order() {
         assert_eq!(refusal(check().reduce().strategy(strategy, 0)), text("reduce"));
     }
     symmetric(check().reduce().strategy(Strategy::Bfs, 0)).assert_ok();
-}
-
-#[test]
-fn symmetry_refuses_step_invariants() {
-    let steps = Check::new(model().step_invariant(StepPredicate::new("any", |_| true.into())));
-    assert_eq!(
-        refusal(symmetric(steps)),
-        "`symmetry` needs properties of states only; leave `step invariants` out"
-    );
 }
 
 #[test]
@@ -92,7 +85,7 @@ fn an_option_without_an_effect_gets_a_warning() {
             check().crashes(0).crashing([server]),
             "letting `server1` crash has no effect without `crashes`",
         );
-        assert_warns(check().crashes(1).sparing(server), "`crashes` has no effect, since no node may crash");
+        assert!(refusal(check().crashes(1).sparing(server)).contains("no node may crash"));
         assert_warns(check().crashes(0).restarts(1), "`restarts` has no effect without `crashes`");
     }
     let mut asleep = System::new();
@@ -101,17 +94,16 @@ fn an_option_without_an_effect_gets_a_warning() {
 }
 
 #[test]
-fn an_option_of_another_protocol_gets_a_warning() {
+fn an_option_of_another_protocol_is_refused() {
     let protocol = Protocol::new("idle", |_| Ok(model())).with_options(&[LabOption {
         name: "size",
         help: "",
         default: "1",
     }]);
     let own = [("sise".to_owned(), "2".to_owned())].into();
-    let check = Check::of(&protocol, Options { own, ..Options::default() });
-    for check in [check.clone(), check.auto()] {
-        assert_warns(check, "`idle` has no option `sise`; its options are [\"size\"]");
-    }
+    let made = catch_unwind(AssertUnwindSafe(|| Check::of(&protocol, Options { own, ..Options::default() })));
+    let refusal: String = *made.err().unwrap().downcast().unwrap();
+    assert_eq!(refusal, "`idle` has no option `sise`; its options are [\"size\"]");
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -68,12 +68,10 @@ impl Lab for HalfDone {
 }
 
 #[test]
-fn only_a_lenient_check_skips_a_system_at_a_todo() {
+fn a_check_skips_no_system_at_a_todo() {
     for place in ["set-up", "init"] {
         let check = || Check::of(&HalfDone(place), Options::default()).auto();
-        assert!(concludes(Passed, check()).contains("skipped 1 generated system"));
-
-        let panic = std::panic::catch_unwind(|| check().strict().assert_ok()).unwrap_err();
+        let panic = std::panic::catch_unwind(|| check().assert_ok()).unwrap_err();
         assert!(panic.downcast_ref::<String>().unwrap().contains("spare servers"), "{place}");
     }
 }

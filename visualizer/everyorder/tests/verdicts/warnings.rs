@@ -52,43 +52,54 @@ fn at_least(face: u8) -> Predicate {
 
 #[track_caller]
 pub(crate) fn assert_warns(check: Check, text: &str) {
+    assert_concludes(Conclusion::Passed, check, text);
+}
+
+/// Asserts that a check does not pass, for the reason in its only warning.
+#[track_caller]
+fn assert_objects(check: Check, text: &str) {
+    assert_concludes(Conclusion::Vacuous, check, text);
+}
+
+#[track_caller]
+fn assert_concludes(conclusion: Conclusion, check: Check, text: &str) {
     let report = check.run();
-    assert!(report.is_ok() && matches!(report.warnings(), [warning] if warning.contains(text)), "{report}");
-    assert_eq!(report.to_string().matches(text).count(), 1, "{report}");
+    assert_eq!(report.conclusion(), conclusion, "{report}");
+    assert!(matches!(report.warnings(), [warning] if warning.contains(text)), "{report}");
+    assert_eq!(report.to_string().lines().skip(1).filter(|line| line.contains(text)).count(), 1, "{report}");
 }
 
 #[test]
 fn a_goal_that_holds_at_the_start_makes_livelock_vacuous() {
     let check = Check::new(copies(2).goal(equal()));
-    assert_warns(check.clone().livelock(), "`equal` holds at the start");
-    assert_eq!(check.clone().livelock().strict().run().conclusion(), Conclusion::Vacuous);
+    assert_objects(check.clone().livelock(), "`equal` holds at the start");
     check.links(Links::ReliableFifo).can_finish().assert_violates("equal");
 
-    let sound = Check::new(copies(1).goal(equal())).can_finish().eventually_always().strict().run();
+    let sound = Check::new(copies(1).goal(equal())).can_finish().eventually_always().lose(0).run();
     assert!(sound.is_ok() && sound.warnings().is_empty(), "{sound}");
 }
 
 #[test]
 fn a_run_that_rests_at_one_of_two_goals_is_named() {
-    Check::new(die().goal(at_least(2))).deadlock().assert_violates("no deadlock");
+    Check::new(die().goal(at_least(2))).deadlock().lose(0).assert_violates("no deadlock");
 
-    let check = || Check::new(die().goal(at_least(2)).goal(at_least(1))).deadlock().strict();
-    for check in strategies::all(check).chain([check().lose(0)]) {
-        assert_warns(check, "at `at least 1` without `at least 2`");
+    let check = || Check::new(die().goal(at_least(2)).goal(at_least(1))).deadlock().lose(0);
+    for check in strategies::all(check) {
+        assert_objects(check, "at `at least 1` without `at least 2`");
     }
 
-    let both = Check::new(die().goal(at_least(0)).goal(at_least(1))).deadlock().run();
+    let both = Check::new(die().goal(at_least(0)).goal(at_least(1))).deadlock().lose(0).run();
     assert!(both.is_ok() && both.warnings().is_empty(), "{both}");
 }
 
 #[test]
 fn a_message_to_an_unknown_address_is_named() {
     let model = die().node(Address::server(2), Die { roller: Address::server(9), face: 0 });
-    for check in strategies::all(|| Check::new(model.clone()).strict()) {
+    for check in strategies::all(|| Check::new(model.clone())) {
         assert!(
             check.clone().run().left_out().contains(&Omission::UnknownReceiver("Roll to server9".to_owned()))
         );
-        assert_warns(check, "Roll to server9");
+        assert_objects(check, "Roll to server9");
     }
 }
 
@@ -113,11 +124,11 @@ fn a_property_that_asks_for_another_type_names_both() {
     let expected =
         "`any` asks for messages of type `Roll`, but this system's messages have the type `Message`";
     let sends = HistoryVariable::new(0, |count, step| *count += step.sent::<Roll>().len());
-    assert_warns(Check::new(die().monitor(sends.invariant("any", |_, _| true.into()))), expected);
+    assert_objects(Check::new(die().monitor(sends.invariant("any", |_, _| true.into()))), expected);
 
     let of_nodes = || Predicate::for_each::<Roll>("any", |_, _| true.into());
     for role in [Model::invariant, Model::goal, Model::eventually_always] {
-        assert_warns(Check::new(role(die(), of_nodes())), "nodes of type `Roll`");
+        assert_objects(Check::new(role(die(), of_nodes())), "nodes of type `Roll`");
     }
 
     let missed = Check::new(die().goal(of_nodes().not())).run();

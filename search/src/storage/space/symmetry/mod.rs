@@ -386,9 +386,6 @@ impl Space {
         if let Some(reason) = starts[0].coupling_of_nodes() {
             return Err(reason.to_owned());
         }
-        if !settings.step_invariants.is_empty() {
-            return Err("properties of steps may tell servers apart".to_owned());
-        }
         if settings.supervision.thorough || !settings.supervision.fatal.is_empty() {
             return Err("some code ends the process".to_owned());
         }
