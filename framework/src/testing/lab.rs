@@ -68,6 +68,10 @@ pub struct LabOptions {
 }
 
 impl LabOptions {
+    /// The key in [`own`](Self::own) that marks a cluster's recorded run. Anybody may have sent it any commands.
+    #[doc(hidden)]
+    pub const RECORDED: &str = "--recorded";
+
     /// Returns one of the lab's own options as a number or any other type that parses.
     ///
     /// # Errors
@@ -209,6 +213,18 @@ pub trait Lab: Send + Sync {
     fn tracker(&self, options: &LabOptions) -> Option<Arc<dyn Tracker>> {
         let _ = options;
         None
+    }
+
+    /// Refuses options of a search or a proof that ask for what cannot happen. Unlike [`scenario`](Self::scenario), it sees no generated
+    /// system, stored trace or cluster.
+    ///
+    /// # Errors
+    ///
+    /// With what to give instead.
+    #[doc(hidden)]
+    fn check_request(&self, options: &LabOptions) -> Result<(), String> {
+        let _ = options;
+        Ok(())
     }
 
     /// The default of `--workload`, if the lab has commands. `cargo lab doctor` repeats it.

@@ -5,8 +5,7 @@ use std::fmt::Debug;
 use crate::address::Address;
 use crate::testing::view::View;
 
-/// Sees the nodes of the states that a search checks, and words what it has seen. Unlike a goal, it decides no verdict, and needs no
-/// search of its own.
+/// Sees the nodes of the states that a search checks, and words what it has seen. Unlike a goal, it needs no search of its own.
 #[doc(hidden)]
 pub trait Tracker: Debug + Send + Sync {
     /// Notes the state of one node, and must read no other. It may get a state more than once, and on any thread.
@@ -24,4 +23,6 @@ pub struct Tracked {
     pub lines: Vec<String>,
     /// The warnings about what it was meant to check, but never reached.
     pub warnings: Vec<String>,
+    /// What the user asked for and no state has shown, so that the search cannot pass.
+    pub missed: Option<String>,
 }
