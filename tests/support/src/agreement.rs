@@ -123,6 +123,13 @@ fn a_panic_of_any_predicate_is_a_failure() {
 }
 
 #[test]
+fn a_monitor_that_cannot_start_is_a_failure() {
+    let variable = HistoryVariable::new(Message::Unserializable, |_, _| {});
+    let settings = Settings::default().monitor(variable.invariant("it", |_, _| true.into()));
+    assert_eq!(failure(&settings, &path(false)).unwrap().word(), "predicate-panicked");
+}
+
+#[test]
 fn a_step_that_changes_nothing_is_not_checked() {
     let grows = StepPredicate::new("grows", |step| (count(step.after) > count(step.before)).into());
     let settings = Settings::default().step_invariant(grows);

@@ -3,7 +3,7 @@
 use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Envelope, Event, Lab, LabOptions, Payload, Predicate, View};
-use search::{Budget, Follower, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
+use search::{Budget, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
 use trace::text::fit;
 
 use crate::context::{Context, StageContext};
@@ -15,7 +15,7 @@ use crate::{judge, replay};
 /// The name of a script among the stages of its test.
 const STAGE: &str = "the scripted events";
 
-/// A sequence of chosen events. The test's invariants are checked after each, and every failure saves a trace.
+/// A sequence of chosen events. The test's invariants and monitors are checked after each, and every failure saves a trace.
 ///
 /// Nodes are named by their addresses. A message or a timer is named by its kind (`"Ping"`); if none has that kind, by any part of
 /// its `Debug` text (`"term: 2"`). The empty text matches all.
@@ -57,15 +57,11 @@ impl SearchTest {
         let mut settings = self.common.clone();
         self.fit_group(&mut settings, std::slice::from_ref(start));
 
-        // A test may script clients of other types than its lab's monitor knows. A search of them would fail, and say why.
-        let mut checked = settings.clone();
-        checked.monitors.retain(|monitor| Follower::at(monitor, start).is_ok());
-
         let script = Script {
             context: self.context.clone(),
+            cursor: PathCursor::new(settings.clone(), start),
             settings,
             start: start.clone(),
-            cursor: PathCursor::new(checked, start),
             events: Vec::new(),
             sent: start.network(),
         };
@@ -87,9 +83,18 @@ fn parse(lab: &dyn Lab, text: &str) -> Result<LabOptions, String> {
             "clients" => options.clients = Some(value.parse().map_err(invalid)?),
             "seed" => options.seed = value.parse().map_err(invalid)?,
             "workload" => options.workload = Some(value.to_owned()),
-            own => {
-                let unknown = || format!("`{name}` is not an option of the system of `{}`", lab.name());
-                value.clone_into(options.own.get_mut(own).ok_or_else(unknown)?);
+            "crashes" | "restarts" => {
+                return Err(format!(
+                    "`{name}` is an option of a search, not of a system; use `script.crash`, `script.restart` or a stage's `.crashes(N)`"
+                ));
+            }
+            own if options.own.contains_key(own) => _ = options.own.insert(own.to_owned(), value.to_owned()),
+            _ => {
+                let own = String::from_iter(options.own.keys().map(|own| format!(", `--{own}`")));
+                return Err(format!(
+                    "`{name}` is not an option of the system of `{}`; it has `--servers`, `--clients`, `--workload`, `--seed`{own}",
+                    lab.name()
+                ));
             }
         }
     }
