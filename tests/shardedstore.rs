@@ -24,12 +24,8 @@ fn main() -> ExitCode {
 /// The suite for any design.
 pub(crate) fn part<D: Design>() -> Part {
     searches::tests::<D>(runs::tests::<D>(
-        Part::new(
-            "shardedstore",
-            "shardedstore",
-            shardkit::title("Lab 4, step 2: shards move between groups"),
-        )
-        .hint("\"A protocol between groups\" in labs/shardedstore/docs/shardedstore.md"),
+        shardkit::part("shardedstore", "Lab 4, step 2: shards move between groups")
+            .hint("\"A protocol between groups\" in labs/shardedstore/docs/shardedstore.md"),
     ))
     .section(WITHOUT_SCENARIO)
     .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, false>).points(12).states(60_000))

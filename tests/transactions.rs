@@ -22,7 +22,7 @@ fn main() -> ExitCode {
 /// The suite for any design.
 pub(crate) fn part<D: Design>() -> Part {
     searches::tests::<D>(runs::tests::<D>(
-        Part::new("transactions", "shardedstore", shardkit::title("Lab 4, step 3: transactions"))
+        shardkit::part("transactions", "Lab 4, step 3: transactions")
             .hint("\"Two phases\" in labs/shardedstore/docs/transactions.md"),
     ))
     .section(WITHOUT_SCENARIO)

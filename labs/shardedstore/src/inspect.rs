@@ -14,28 +14,18 @@ pub trait Inspect {
     fn serves(&self, shard: u16) -> bool;
     /// Returns the value of a key in a shard that the group serves, if it has one.
     fn value(&self, key: &str) -> Option<String>;
-    /// Returns `shardgroup_replica::awaits_command` of its replica. No progress is demanded of a replicated group while this holds, so
-    /// with the default such groups are checked for safety only.
-    fn awaits_command(&self) -> bool {
-        true
-    }
+    /// Returns `shardgroup_replica::awaits_command` of its replica. No progress is demanded of a replicated group while this holds.
+    fn awaits_command(&self) -> bool;
     /// Returns `shardgroup_replica::is_behind` of its replica. While this holds, tests do not take the other answers for those of its
-    /// group. The default is enough unless a restarted replica can have an outdated store that is not empty.
-    fn is_behind(&self) -> bool {
-        false
-    }
+    /// group.
+    fn is_behind(&self) -> bool;
 
     // The rest only explains failures, and decides no points.
 
     /// Returns `Some` of `shardgroup_replica::leads` of its replica.
-    fn is_leader(&self) -> Option<bool> {
-        None
-    }
-    /// Returns `Some` of `shardgroup_replica::last_executed` of its replica. Without it, a failure rarely names a wrong step in a
-    /// group of several servers.
-    fn last_executed(&self) -> Option<u64> {
-        None
-    }
+    fn is_leader(&self) -> Option<bool>;
+    /// Returns `Some` of `shardgroup_replica::last_executed` of its replica.
+    fn last_executed(&self) -> Option<u64>;
     /// Returns `Some(true)` if its group no longer serves a shard, but keeps the data for another group, and else `Some(false)`.
     fn sends(&self, _shard: u16) -> Option<bool> {
         None

@@ -180,6 +180,15 @@ mod tests {
         fn value(&self, _: &str) -> Option<String> {
             None
         }
+        fn awaits_command(&self) -> bool {
+            false
+        }
+        fn is_leader(&self) -> Option<bool> {
+            None
+        }
+        fn last_executed(&self) -> Option<u64> {
+            None
+        }
         fn is_behind(&self) -> bool {
             self.is_behind
         }

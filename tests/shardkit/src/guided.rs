@@ -38,7 +38,7 @@ fn build<D: Design>(search: &mut SearchTest, plan: &Plan) -> Result<Drawn, Faile
     let operator = Workload::parse(MasterParser { servers: plan.layout.servers }, plan.orders.clone())?;
     let start = start_open::<D, _>(search, plan.layout, operator, |client| client, workloads)?;
     search.monitor(transactions_linearizable());
-    // A server that has never run has no log, so this is the trait's default.
+    // A server that has never run has no log, so this answer would excuse every run.
     if plan.layout.servers > 1 && start.view().nodes::<D::Server>().any(|(_, node)| node.awaits_command()) {
         search.leave_undecided("progress after a failover (needs Inspect::awaits_command)");
     }

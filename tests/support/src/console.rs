@@ -188,7 +188,10 @@ impl Console {
         shows_coverage: bool,
     ) {
         let mut lines = Vec::new();
-        if records.len() > 1 && records.iter().any(|record| todo_of(record).is_none()) {
+        if part.ungraded.is_none()
+            && records.len() > 1
+            && records.iter().any(|record| todo_of(record).is_none())
+        {
             lines.extend(wrapped(&points(records), self.width));
         }
 
@@ -257,8 +260,11 @@ impl Console {
         let todos =
             Vec::from_iter(records.iter().filter_map(|record| Some((short_name(record), todo_of(record)?))));
         // Somebody who has written nothing yet needs no failure to begin with.
-        let has_nothing =
-            records.len() == part.tests.len() && records.iter().all(|record| record.earned == 0);
+        let earns_nothing = |record: &TestRecord| match part.ungraded {
+            Some(_) => record.verdict != Judgement::Pass,
+            None => record.earned == 0,
+        };
+        let has_nothing = records.len() == part.tests.len() && records.iter().all(earns_nothing);
         if let Some((test, todo)) = todos.first() {
             let tests = counted(todos.len() as u64, "test");
             lines.extend(wrapped(
@@ -269,12 +275,14 @@ impl Console {
             lines.extend(wrapped(&format!("{}: nothing passes yet. Begin with {hint}.", part.title), WIDTH));
         }
 
+        lines.extend(part.ungraded.iter().flat_map(|reason| wrapped(reason, WIDTH)));
+
         let handout = handout.map(|handout| {
             let word = |key: &str| handout.get(key).and_then(|word| word.as_str()).unwrap_or("?").to_owned();
             format!(" (handout {}, {:.8})", word("version"), word("hash"))
         });
         lines.push(format!("results: {grades}{}", handout.unwrap_or_default()));
-        lines.push(summary(records, filtered_out, elapsed));
+        lines.push(summary(part, records, filtered_out, elapsed));
         lines.push(String::new());
         self.print(&lines);
     }
@@ -309,7 +317,7 @@ fn sums(records: &[TestRecord]) -> (u32, u32) {
 }
 
 /// The summary line of the built-in harness, with points and the number of inconclusive tests.
-fn summary(records: &[TestRecord], filtered_out: usize, elapsed: Duration) -> String {
+fn summary(part: &Part, records: &[TestRecord], filtered_out: usize, elapsed: Duration) -> String {
     let count = |verdict| records.iter().filter(|record| record.verdict == verdict).count();
     let passed = count(Judgement::Pass);
     let inconclusive = match count(Judgement::Inconclusive) {
@@ -317,11 +325,12 @@ fn summary(records: &[TestRecord], filtered_out: usize, elapsed: Duration) -> St
         count => format!(" ({count} inconclusive)"),
     };
     let failed = records.len() - passed;
-    let word = if failed == 0 { "ok" } else { "FAILED" };
+    let word = if failed == 0 && part.ungraded.is_none() { "ok" } else { "FAILED" };
     let (earned, of) = sums(records);
+    let points = if part.ungraded.is_some() { "no".to_owned() } else { format!("{earned}/{of}") };
     format!(
         "test result: {word}. {passed} passed; {failed} failed{inconclusive}; 0 ignored; 0 measured; {filtered_out} \
-         filtered out; {earned}/{of} points; finished in {:.2}s",
+         filtered out; {points} points; finished in {:.2}s",
         elapsed.as_secs_f64()
     )
 }

@@ -199,7 +199,7 @@ impl Session {
             return complain(&format!("cannot write the results to `{grades}`: {problem}"));
         }
         let passed = records.iter().all(|record| record.verdict == Judgement::Pass);
-        if passed { ExitCode::SUCCESS } else { ExitCode::from(FAILED) }
+        if passed && self.part.ungraded.is_none() { ExitCode::SUCCESS } else { ExitCode::from(FAILED) }
     }
 
     /// Runs tests side by side. All that follows from their results happens in their order, so the number of jobs changes nothing.
@@ -308,7 +308,11 @@ impl Session {
                 if record.verdict == Judgement::Pass { Ok(()) } else { Err(record.block.join("\n").into()) }
             })
         });
-        libtest_mimic::run(&args, trials.collect()).exit_code()
+        let code = libtest_mimic::run(&args, trials.collect()).exit_code();
+
+        let Some(reason) = session.part.ungraded else { return code };
+        console::error(reason);
+        ExitCode::from(FAILED)
     }
 
     /// Records the result of a test. The grader gets it first, because tested code can make files unwritable.

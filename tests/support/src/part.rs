@@ -160,6 +160,8 @@ pub struct Part {
     pub(crate) lab: &'static str,
     pub(crate) title: &'static str,
     pub(crate) hint: Option<&'static str>,
+    /// The reason why its results say nothing about a grade.
+    pub(crate) ungraded: Option<&'static str>,
     pub(crate) sections: Vec<(usize, &'static str)>,
     pub(crate) tests: Vec<Test>,
 }
@@ -167,13 +169,21 @@ pub struct Part {
 impl Part {
     /// A part without tests: the name of its `[[test]]` target, the name of its lab, its title.
     pub fn new(target: &'static str, lab: &'static str, title: &'static str) -> Self {
-        Self { target, lab, title, hint: None, sections: Vec::new(), tests: Vec::new() }
+        Self { target, lab, title, hint: None, ungraded: None, sections: Vec::new(), tests: Vec::new() }
     }
 
     /// Sets where to begin, a section of the README or of the paper. It is shown when no test passes.
     #[must_use]
     pub fn hint(mut self, hint: &'static str) -> Self {
         self.hint = Some(hint);
+        self
+    }
+
+    /// Says why graders will test other code than this. The tests that are added later have no points, and the suite does not pass.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ungraded(mut self, reason: &'static str) -> Self {
+        self.ungraded = Some(reason);
         self
     }
 
@@ -186,7 +196,11 @@ impl Part {
 
     /// Adds a test.
     #[must_use]
-    pub fn test(mut self, test: Test) -> Self {
+    pub fn test(mut self, mut test: Test) -> Self {
+        if self.ungraded.is_some() {
+            test.points = 0;
+            test.credits.clear();
+        }
         self.tests.push(test);
         self
     }

@@ -72,6 +72,20 @@ fn record(number: u32) -> &'static TestRecord {
 }
 
 #[test]
+fn an_ungraded_suite_shows_its_results_without_points_and_does_not_pass() {
+    let dir = folder();
+    let output = suite(dir.path(), &[]).env("FIXTURE_UNGRADED", "1").output().unwrap();
+    let text = text(&output);
+    assert_eq!(output.status.code(), Some(101), "{text}");
+    assert!(text.contains("t01 ok") && text.contains("Graders use other code."), "{text}");
+    assert!(text.contains("test result: FAILED. 2 passed") && text.contains("; no points;"), "{text}");
+    assert!(!text.contains("points: ") && !text.contains("5/5"), "{text}");
+
+    let records = records(&dir.path().join("target/grades/fixture"));
+    assert_eq!(Vec::from_iter(records.iter().map(|record| record.earned)), [0, 0]);
+}
+
+#[test]
 fn a_pass_is_quiet_and_names_what_its_limits_left_open_on_request() {
     let dir = folder();
     let printed = |args: &[&str]| {

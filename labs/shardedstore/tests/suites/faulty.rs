@@ -268,6 +268,9 @@ impl Inspect for Server {
     fn awaits_command(&self) -> bool {
         self.server.awaits_command()
     }
+    fn is_behind(&self) -> bool {
+        false
+    }
     fn is_leader(&self) -> Option<bool> {
         self.server.is_leader()
     }

@@ -29,6 +29,18 @@ impl Inspect for Ownership {
     fn value(&self, _: &str) -> Option<String> {
         None
     }
+    fn is_behind(&self) -> bool {
+        false
+    }
+    fn awaits_command(&self) -> bool {
+        true
+    }
+    fn is_leader(&self) -> Option<bool> {
+        None
+    }
+    fn last_executed(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// The commands that a client answers.
