@@ -34,11 +34,9 @@ impl Outcome {
             }
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));
         }
-        if matches!(old.verdict.kind.as_str(), EXPLORED | "goal-found") {
-            return new(ExitCode::Success, "no handler or invariant fails on these events");
-        }
-        // A harmless change, such as a new field in a message, makes events impossible as well as a fix does.
-        if old.test().is_some() {
+
+        let had_failure = !matches!(old.verdict.kind.as_str(), EXPLORED | "goal-found");
+        if had_failure && old.test().is_some() {
             let job = Job { setup: Setup::Arguments(vec![RERUN.to_owned()]), ..Job::of_events(old, 0..0) };
             return match engine.start(job).wait() {
                 Ok(Reply::Nothing(failure)) if failure.is_empty() => {
@@ -49,7 +47,16 @@ impl Outcome {
                 Err(problem) => new(ExitCode::BudgetSpent, &format!("inconclusive: {problem}")),
             };
         }
-        if shows_failure(old) {
+
+        // A harmless change, such as a new field in a message, makes events impossible as well as a fix does.
+        if today.is_none_or(|today| today.steps.len() < old.steps.len()) {
+            new(
+                ExitCode::BudgetSpent,
+                "inconclusive: these events no longer apply to your code; search again",
+            )
+        } else if !had_failure {
+            new(ExitCode::Success, "no handler or invariant fails on these events")
+        } else if shows_failure(old) {
             new(ExitCode::Success, "no longer fails on these events; search again to try other orders")
         } else {
             new(

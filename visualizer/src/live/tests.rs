@@ -301,6 +301,18 @@ fn a_trace_with_other_names_for_its_messages_and_timers_still_replays() {
 }
 
 #[test]
+fn events_that_no_longer_apply_show_no_fix() {
+    let mut old = sample::violated();
+    old.origin.options.own.clear();
+    old.origin.options.clients = Some(2);
+
+    let lab = Changed { says: "with", touchy: false, forgets: false };
+    let outcome = replay(Box::new(Inside(Arc::new(lab))), &old).unwrap().outcome.unwrap();
+    assert_eq!(outcome.code, shell::ExitCode::BudgetSpent);
+    assert_eq!(outcome.text, "inconclusive: these events no longer apply to your code; search again");
+}
+
+#[test]
 fn a_trace_runs_again_as_far_as_it_fits_today() {
     let mut old = sample::violated();
     old.origin.options.own.clear();
