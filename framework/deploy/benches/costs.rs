@@ -227,18 +227,19 @@ fn processor_time_of(thread: &Path) -> Duration {
     Duration::from_nanos(text.split(' ').next().and_then(|time| time.parse().ok()).unwrap_or_default())
 }
 
-/// Prints the number of events that happen again for a second of processor time.
+/// Prints the number of events that happen again for a second of processor time, if only a sample of them is checked.
 fn replays(writes: usize) {
     let mut arena = Arena::create(5_000).start();
     drop(arena.write(16, |clients| clients.response_count() >= writes));
     arena.cluster.stop();
     let run: &Path = arena.cluster.run();
     let scenario = Raft.scenario(&arena.cluster.plan().options).unwrap();
+    let sampling = replay::Settings { max_time: Duration::ZERO, ..replay::Settings::default() };
     let mut rates: Vec<f64> = (0..5)
         .map(|_| {
             let own = Path::new("/proc/thread-self");
             let before = processor_time_of(own);
-            let replayed = replay::replay(run, &Raft, &scenario, &replay::Settings::default()).unwrap();
+            let replayed = replay::replay(run, &Raft, &scenario, &sampling).unwrap();
             assert!(replayed.finding.is_none(), "{:?}", replayed.finding);
             replayed.events as f64 / (processor_time_of(own) - before).as_secs_f64()
         })

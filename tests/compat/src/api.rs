@@ -288,8 +288,8 @@ literals! {
     deploy::Status { node, process, start, events, fields, ready, unreachable }
     deploy::replay::Cut { node, sender, events }
     deploy::replay::Finding { problem, window }
-    deploy::replay::Replayed { events, restarts, compared, checks, unchecked, cut, finding }
-    deploy::replay::Settings { check_every, steps }
+    deploy::replay::Replayed { events, restarts, compared, checks, skipped, unchecked, cut, finding }
+    deploy::replay::Settings { max_time, steps }
     deploy::replay::Window { before, nodes, network, events }
     driver::Demo { name, command, introduction, system, settings, goals, next }
     format::Edition { version, hash, grading_hash }

@@ -17,7 +17,7 @@
 //! | `client.rs` | the clients, of which only the requests are known |
 //! | `nodes.rs` | the nodes as invariants see them |
 //! | `outcome.rs` | the outcome |
-//! | `past.rs` | the last events, so that one of them can be blamed and shown |
+//! | `past.rs` | the last events, so that they can be shown |
 
 mod client;
 mod network;
@@ -31,6 +31,7 @@ mod tape;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Instant;
 
 use framework::Address;
 use framework::testing::guard;
@@ -49,6 +50,9 @@ use outcome::Stop;
 pub use outcome::{Cut, Finding, Problem, ReplayError, Replayed, Settings, Window};
 use past::{Happened, Past};
 use player::Player;
+
+/// The number of events between two checks once [the time](Settings::max_time) is over.
+const SAMPLE: u64 = 500;
 
 /// Returns the header of a run's first log: it names the lab and the options of the system.
 ///
@@ -129,6 +133,7 @@ struct Replay<'a> {
     invariants: Vec<&'a Predicate>,
     step_invariants: &'a [StepPredicate],
     settings: &'a Settings,
+    begun: Instant,
     /// The messages between clients and nodes so far.
     exchanges: Vec<Exchange>,
     /// The event after which the replay ends, if not with the logs.
@@ -167,6 +172,7 @@ impl<'a> Replay<'a> {
             invariants: scenario.invariants.iter().collect(),
             step_invariants: &scenario.step_invariants,
             settings,
+            begun: Instant::now(),
             exchanges: Vec::new(),
             last: None,
             outcome: Replayed::default(),
@@ -178,6 +184,7 @@ impl<'a> Replay<'a> {
             self.init(i)?;
         }
         self.past.mark(&self.players);
+        self.check_invariants()?;
         loop {
             // The node whose next events are the oldest goes first. On one machine this is the order in which they happened.
             let mut order = Vec::new();
@@ -198,7 +205,9 @@ impl<'a> Replay<'a> {
                 }
             }
             if !moved {
-                self.check_invariants()?;
+                if self.outcome.skipped > 0 {
+                    self.check_invariants()?;
+                }
                 return self.end(&waiting);
             }
         }
@@ -232,7 +241,6 @@ impl<'a> Replay<'a> {
                     && let Some(local) = self.players[i].rebuilt(self.lab).map_err(Stop::Error)?
                 {
                     // No event of a trace can replace a node, so no trace may reach back before this.
-                    self.check_invariants()?;
                     self.players[i].local = local;
                     self.past.forget(&self.players);
                 }
@@ -364,7 +372,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Lets an event happen, and checks what is due.
+    /// Lets an event happen, and checks it.
     fn happen(&mut self, i: usize, event: Event, sent_at: u64) -> Result<(), Box<Stop>> {
         self.players[i].check_enabled(&event, &self.players)?;
         self.outcome.events += 1;
@@ -382,8 +390,11 @@ impl<'a> Replay<'a> {
             is_request: false,
         }));
         self.send(i, sent);
-        if !self.step_invariants.is_empty() {
+        if at.is_multiple_of(SAMPLE) || self.begun.elapsed() < self.settings.max_time {
             self.check_step(i, &before)?;
+            self.check_invariants()?;
+        } else {
+            self.outcome.skipped += 1;
         }
         if persisted > Some(0) {
             self.check_crash(i, &before)?;
@@ -391,8 +402,7 @@ impl<'a> Replay<'a> {
         if self.last == Some(at) {
             return Err(Box::new(Stop::Last));
         }
-        if self.past.since_mark() >= self.settings.check_every.max(self.settings.steps as u64) {
-            self.check_invariants()?;
+        if self.past.since_mark() >= self.settings.steps {
             self.past.mark(&self.players);
             self.network.forget_lost(self.past.begin());
         }
@@ -464,28 +474,22 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// Checks the invariants. If one does not hold, goes back to the event that broke it.
+    /// Checks the invariants.
     fn check_invariants(&mut self) -> Result<(), Box<Stop>> {
         self.outcome.checks += 1;
-        let mut broken = None;
         let nodes = Nodes::of(&self.players);
         let mut unchecked = Vec::new();
         for invariant in &self.invariants {
             match judge(invariant, &nodes) {
                 Judgement::Holds => {}
                 Judgement::AsksForMessages => unchecked.push(invariant.name().to_owned()),
-                Judgement::Broken(_) => {
-                    broken = Some(*invariant);
-                    break;
-                }
+                Judgement::Broken(problem) => return Err(problem.into()),
             }
         }
+
         self.invariants.retain(|invariant| !unchecked.iter().any(|name| name == invariant.name()));
         self.outcome.unchecked.extend(unchecked);
-        let Some(invariant) = broken else { return Ok(()) };
-        let (undone, problem) = self.past.first_broken(invariant);
-        self.outcome.events -= undone;
-        Err(problem.into())
+        Ok(())
     }
 
     /// Decides about nodes that wait when nothing moves any more.

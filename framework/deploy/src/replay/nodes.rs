@@ -17,10 +17,6 @@ impl<'a> Nodes<'a> {
         Self(players.iter().map(|player| (player.address, &player.local)).collect())
     }
 
-    pub(super) fn marked(nodes: &'a [(Address, Local)]) -> Self {
-        Self(nodes.iter().map(|(address, local)| (*address, local)).collect())
-    }
-
     pub(super) fn replace(&mut self, i: usize, local: &'a Local) {
         self.0[i].1 = local;
     }

@@ -1,5 +1,7 @@
 //! The outcome of a replay: its numbers, or the first problem with the events that lead there.
 
+use std::time::Duration;
+
 use framework::Address;
 use framework::testing::{Envelope, Event, HandlerFault, Local, Outcome};
 
@@ -8,16 +10,16 @@ use crate::log::LogError;
 /// The extent of a replay: its checks, and the length of the past that it shows.
 #[derive(Clone, Copy, Debug)]
 pub struct Settings {
-    /// The number of events after which the invariants are checked again. A smaller number takes longer, and finds nothing
-    /// more unless a violation passes: the event that breaks an invariant is always found.
-    pub check_every: u64,
+    /// The time after which only a sample of the events is checked. A check reads whole nodes, so checking all events of a long run
+    /// with large nodes can take hours.
+    pub max_time: Duration,
     /// The number of events before a finding that are kept.
     pub steps: usize,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        Self { check_every: 500, steps: 50 }
+        Self { max_time: Duration::from_secs(60), steps: 50 }
     }
 }
 
@@ -32,6 +34,8 @@ pub struct Replayed {
     pub compared: u64,
     /// The number of times that all invariants were checked.
     pub checks: u64,
+    /// The number of events that were not checked, because [the time](Settings::max_time) was over.
+    pub skipped: u64,
     /// The invariants that cannot be checked, because they ask for messages in the network, which a run does not keep.
     pub unchecked: Vec<String>,
     /// The ends of logs that could not happen again, because the log of another node lacks its own end.

@@ -3,12 +3,11 @@
 use std::collections::VecDeque;
 
 use framework::Address;
-use framework::testing::{Envelope, Event, Local, Predicate};
+use framework::testing::{Envelope, Event, Local};
 
 use super::client::client;
 use super::network::Network;
-use super::nodes::{Judgement, Nodes, judge};
-use super::outcome::{Problem, Window};
+use super::outcome::Window;
 use super::player::Player;
 
 /// An event that happened again.
@@ -57,11 +56,11 @@ impl Past {
         self.begin
     }
 
-    pub(super) fn since_mark(&self) -> u64 {
-        (self.events.len() - self.between) as u64
+    pub(super) fn since_mark(&self) -> usize {
+        self.events.len() - self.between
     }
 
-    /// Marks the present. All invariants hold in it.
+    /// Marks the present.
     pub(super) fn mark(&mut self, players: &[Player]) {
         let now = players.iter().map(|player| (player.address, player.local.clone())).collect();
         let [_, later] = std::mem::take(&mut self.marked);
@@ -79,26 +78,6 @@ impl Past {
     pub(super) fn forget(&mut self, players: &[Player]) {
         self.mark(players);
         self.mark(players);
-    }
-
-    /// Finds the event since the last mark that breaks an invariant, and forgets those after it. Returns how many these were.
-    pub(super) fn first_broken(&mut self, invariant: &Predicate) -> (u64, Problem) {
-        let mut nodes = self.marked[1].clone();
-        for i in self.between..self.events.len() {
-            let Happened { node, event, .. } = &self.events[i];
-            repeat(&mut nodes[*node], event);
-            if let Judgement::Broken(problem) = judge(invariant, &Nodes::marked(&nodes)) {
-                let undone = self.events.len() - i - 1;
-                self.events.truncate(i + 1);
-                return (undone as u64, problem);
-            }
-        }
-        let why = format!(
-            "`{}` was violated, and holds when the same events happen again: a handler is not deterministic",
-            invariant.name()
-        );
-        let node = self.events.back().map_or(nodes[0].0, |last| nodes[last.node].0);
-        (0, Problem::NotAPath { node, why })
     }
 
     /// The last events, with the state before them.

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use child::job::amount;
 use clap::{Command, value_parser};
 use deploy::replay::{self, Finding, Problem as Found, Replayed, Settings};
 use explainer::Build;
@@ -36,39 +37,39 @@ struct Request {
 fn request(args: &[OsString]) -> Result<Request, clap::Error> {
     let number = value_parser!(u64).range(1..);
     let usual = Settings::default();
-    let matches = Command::new("replay")
-        .bin_name(format!("{} replay", shell::program()))
-        .no_binary_name(true)
-        .about("Replay a recorded run, and check it against the model")
-        .max_term_width(100)
-        .after_help(ExitCode::table())
-        .arg(
-            valued("run", "DIR")
-                .required(true)
-                .value_parser(value_parser!(PathBuf))
-                .help(format!("The folder that was given to `{} up`", shell::program())),
-        )
-        .arg(
-            valued("check-every", "N")
-                .value_parser(number)
-                .help(format!("Check the invariants every N events [default: {}]", usual.check_every)),
-        )
-        .arg(
-            valued("steps", "N")
-                .value_parser(number)
-                .help(format!("Show this many events before a violation [default: {}]", usual.steps)),
-        )
-        .arg(
-            valued("trace", "FILE")
-                .value_parser(value_parser!(PathBuf))
-                .help("Path for the trace of a violation, instead of one in `target/traces/`"),
-        )
-        .try_get_matches_from(args)?;
+    let matches =
+        Command::new("replay")
+            .bin_name(format!("{} replay", shell::program()))
+            .no_binary_name(true)
+            .about("Replay a recorded run, and check it against the model")
+            .max_term_width(100)
+            .after_help(ExitCode::table())
+            .arg(
+                valued("run", "DIR")
+                    .required(true)
+                    .value_parser(value_parser!(PathBuf))
+                    .help(format!("The folder that was given to `{} up`", shell::program())),
+            )
+            .arg(valued("max-time", "TIME").value_parser(amount::duration).help(format!(
+                "Time limit for checking every event [default: {}s]",
+                usual.max_time.as_secs()
+            )))
+            .arg(
+                valued("steps", "N")
+                    .value_parser(number)
+                    .help(format!("Show this many events before a violation [default: {}]", usual.steps)),
+            )
+            .arg(
+                valued("trace", "FILE")
+                    .value_parser(value_parser!(PathBuf))
+                    .help("Path for the trace of a violation, instead of one in `target/traces/`"),
+            )
+            .try_get_matches_from(args)?;
     let steps = matches.get_one::<u64>("steps").and_then(|steps| usize::try_from(*steps).ok());
     Ok(Request {
         run: matches.get_one::<PathBuf>("run").cloned().unwrap_or_default(),
         settings: Settings {
-            check_every: matches.get_one("check-every").copied().unwrap_or(usual.check_every),
+            max_time: matches.get_one("max-time").copied().unwrap_or(usual.max_time),
             steps: steps.unwrap_or(usual.steps),
         },
         trace: matches.get_one("trace").cloned(),
@@ -83,7 +84,8 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     }
 
     let (run, begun) = (console.here.join(&request.run), Instant::now());
-    let replayed = replay::header(&run).and_then(|header| {
+    let replayed = replay::header(&run).and_then(|mut header| {
+        header.options.own.insert(framework::testing::LabOptions::RECORDED.to_owned(), String::new());
         let scenario = set_up::scenario(lab, &header.options)
             .map_err(|problem| replay::ReplayError::Handler(problem.to_string()))?;
         let replayed = replay::replay(&run, lab, &scenario, &request.settings)?;
@@ -105,8 +107,9 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     let rate = replayed.events as f64 / time.as_secs_f64().max(1e-9);
     lines.push(format!("{} ({} events/s)", seconds(time), rough(rate)));
     let Some(finding) = replayed.finding.take() else {
+        let code = if replayed.skipped > 0 { ExitCode::BudgetSpent } else { ExitCode::Success };
         let written = console.print(&lines);
-        return Ok(console.written(written, ExitCode::Success));
+        return Ok(console.written(written, code));
     };
     let code = exit_code(&finding.problem);
     let origin = Origin {
@@ -159,6 +162,13 @@ fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
 fn report(replayed: &Replayed, scenario: &Scenario) -> Vec<String> {
     let events = counted(replayed.events, "event");
     let mut lines = match &replayed.finding {
+        None if replayed.skipped > 0 => vec![
+            format!(
+                "inconclusive: a path of the model, but the time ran out, and {} of its {events} were not checked",
+                grouped(replayed.skipped)
+            ),
+            "next: to check them all, give a longer `--max-time`".to_owned(),
+        ],
         None => vec![format!("a path of the model: {events} replayed")],
         Some(Finding { problem: Found::Violated { invariant, outcome }, .. }) => {
             vec![
@@ -317,6 +327,7 @@ mod tests {
         let (code, out, err) = command(here.path(), "replay --run good");
         assert_eq!((code, err.as_str()), (0, ""), "{out}");
         assert!(out.starts_with("a path of the model: 3 events replayed\n"), "{out}");
+        assert!(out.contains("checked 4 times"), "at the start and after each event: {out}");
 
         write_logs(&here.path().join("bad"), 2);
         let (code, out, err) = command(here.path(), "replay --run bad --trace t.json");
@@ -328,6 +339,17 @@ mod tests {
         let (code, _, err) = command(here.path(), "replay --run nowhere");
         assert_eq!(code, 66);
         assert!(err.contains("nowhere"), "{err}");
+    }
+
+    #[test]
+    fn a_replay_that_skips_events_is_no_pass() {
+        let here = tempfile::tempdir().unwrap();
+        write_logs(&here.path().join("good"), 1);
+        let (code, out, _) = command(here.path(), "replay --run good --max-time 0.000001ms");
+        assert!(code == 20 && out.contains("3 of its 3 events were not checked"), "{out}");
+
+        write_logs(&here.path().join("bad"), 2);
+        assert_eq!(command(here.path(), "replay --run bad --max-time 0.000001ms --trace t.json").0, 10);
     }
 
     /// The trace begins in the middle of the run, and the lab's code continues from there.
