@@ -329,19 +329,21 @@ impl Plan {
     }
 }
 
-/// Hashes what defines a group on several machines. Options with their default are left out, so that a release can add one.
+/// Hashes what defines a group on several machines. Options with their default and those that the lab no longer has are left
+/// out, so that a release can add or remove one.
 pub(crate) fn fingerprint(
     lab: &dyn Lab,
     options: &LabOptions,
     free: &[&str],
     hosts: &BTreeMap<Address, String>,
 ) -> u64 {
+    let known = lab.options();
     let mut own = options.own.clone();
-    for option in lab.options() {
-        if free.contains(&option.name) || own.get(option.name).is_some_and(|value| value == option.default) {
-            own.remove(option.name);
-        }
-    }
+    own.retain(|name, value| match known.iter().find(|option| option.name == name) {
+        Some(option) => !free.contains(&option.name) && value != option.default,
+        // The commands store some of their own options here, with dashes.
+        None => name.starts_with("--"),
+    });
     xxh3_64(&encode(&(lab.name(), options.servers, own, hosts)).expect("options have plain fields"))
 }
 

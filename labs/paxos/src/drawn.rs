@@ -63,7 +63,7 @@ impl Plan {
 
     /// Returns the options of `cargo lab search` for this system.
     pub fn options(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
-        let mut options = vec![("servers", self.members.to_string()), ("steps", "true".to_owned())];
+        let mut options = vec![("servers", self.members.to_string())];
         options.extend(client_options(given, &self.clients));
         let numbers = [("spare", self.spare.into()), ("alpha", self.alpha), ("crashes", self.crashes.into())];
         options.extend(
@@ -93,11 +93,7 @@ pub(crate) fn options(
     let has = |name| given.own::<u64>(name).is_ok_and(|value| value > 0);
     let one_value: Family<'_> = &|draw| {
         let (proposers, acceptors) = synod(draw);
-        let mut options = vec![
-            ("proposers", proposers.to_string()),
-            ("servers", acceptors.to_string()),
-            ("steps", "true".to_owned()),
-        ];
+        let mut options = vec![("proposers", proposers.to_string()), ("servers", acceptors.to_string())];
         // Part 1 persists nothing, so `--crashes` is meant for the other parts unless the user has selected this one.
         if !has("proposers") {
             let nodes =

@@ -23,8 +23,7 @@ type Server = Erased<ErasedDesign<Handout>>;
 /// commands of `--workload`. The goal is that all clients finish. With `--proposers`, it is the system of part 1; with `--alpha`, the members
 /// can change (part 3), and `--spare 1` adds a server that waits to join.
 ///
-/// All properties of states are checked, and those of the clients' results that lab 1 has. Properties of steps make a search slower,
-/// so they are checked only with `--steps true`.
+/// All properties of states and of steps are checked, and those of the clients' results that lab 1 has.
 #[derive(Clone, Copy, Debug)]
 pub struct Paxos;
 
@@ -53,7 +52,6 @@ impl Lab for Paxos {
 
     fn options(&self) -> Vec<LabOption> {
         vec![
-            LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "proposers",
                 help: "Search part 1 instead, with this many proposers, and `--servers` acceptors",
@@ -145,7 +143,7 @@ impl Lab for Paxos {
         let proposers = options.own::<u16>("proposers")?;
         if proposers > 0 {
             let mut scenario = one_value(proposers, servers)?;
-            scenario.invariants.extend(options.own::<bool>("steps")?.then(synod::promises_hide_nothing));
+            scenario.invariants.push(synod::promises_hide_nothing());
             return Ok(scenario);
         }
         let (alpha, spare) = (options.own::<u64>("alpha")?, options.own::<u16>("spare")?);
@@ -162,16 +160,14 @@ impl Lab for Paxos {
         };
         let (system, _) = system.map_err(|error| error.to_string())?;
         let group: Group<Server> = Group::of(&system);
-        let (mut of_group, steps) = match alpha {
+        let (mut of_group, step_invariants) = match alpha {
             0 => (group.invariants(), group.step_invariants()),
             _ => {
                 let members = (1..=servers).map(Address::server).collect();
                 (group.changing_invariants(members, alpha), group.changing_step_invariants(alpha))
             }
         };
-        let is_thorough = options.own::<bool>("steps")?;
-        of_group.extend(is_thorough.then(promises_commute::<Server>));
-        let step_invariants = if is_thorough { steps } else { Vec::new() };
+        of_group.push(promises_commute::<Server>());
         Ok(Scenario {
             system,
             invariants: [of_group, invariants].concat(),
@@ -236,22 +232,20 @@ mod tests {
 
     use super::*;
 
-    fn options(steps: &str) -> LabOptions {
-        let own = [("steps", steps), ("proposers", "0"), ("alpha", "0"), ("spare", "0")]
+    fn options() -> LabOptions {
+        let own = [("proposers", "0"), ("alpha", "0"), ("spare", "0")]
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
         LabOptions { own: BTreeMap::from(own), ..LabOptions::default() }
     }
 
     #[test]
-    fn checks_everything_about_states_and_steps_if_asked() {
-        let names = |steps: &str| {
-            let scenario = Paxos.scenario(&options(steps)).unwrap();
-            assert_eq!(scenario.system.len(), 4);
-            let steps = scenario.step_invariants.iter().map(|invariant| invariant.name().to_owned());
-            let invariants = scenario.invariants.iter().map(|invariant| invariant.name().to_owned());
-            invariants.chain(steps).collect::<Vec<_>>().join("\n")
-        };
-        insta::assert_snapshot!(names("true"), @r"
+    fn checks_everything_about_states_and_steps() {
+        let scenario = Paxos.scenario(&options()).unwrap();
+        assert_eq!(scenario.system.len(), 4);
+
+        let steps = scenario.step_invariants.iter().map(|invariant| invariant.name());
+        let invariants = scenario.invariants.iter().map(|invariant| invariant.name());
+        insta::assert_snapshot!(Vec::from_iter(invariants.chain(steps)).join("\n"), @r"
         the slots of a server are in order
         one command a slot
         chosen commands are accepted by a majority
@@ -262,13 +256,11 @@ mod tests {
         chosen commands never change
         accepted commands are never forgotten
         ");
-        assert!(names("false").lines().all(|name| names("true").contains(name)));
-        assert_eq!(names("false").lines().count(), 6);
     }
 
     #[test]
     fn part_1_has_proposers_and_acceptors() {
-        let mut options = options("false");
+        let mut options = options();
         options.own.insert("proposers".to_owned(), "2".to_owned());
         let scenario = Paxos.scenario(&options).unwrap();
         assert_eq!((scenario.system.len(), scenario.goals[0].name()), (5, "a proposer has decided"));
@@ -277,17 +269,16 @@ mod tests {
     #[test]
     fn refusals_name_what_to_give() {
         let refusal = |options: LabOptions| Paxos.scenario(&options).unwrap_err();
-        let none = LabOptions { servers: Some(0), ..options("false") };
+        let none = LabOptions { servers: Some(0), ..options() };
         insta::assert_snapshot!(refusal(none), @"a group needs a server; give `--servers 1` or more");
-        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is neither `true` nor `false`");
-        let mut spare = options("false");
+        let mut spare = options();
         spare.own.insert("spare".to_owned(), "1".to_owned());
         insta::assert_snapshot!(refusal(spare), @"the spare servers can never join; give `--alpha 2` or the like");
     }
 
     #[test]
     fn members_that_can_change_have_properties_of_their_own() {
-        let mut options = options("false");
+        let mut options = options();
         options.own.extend(
             [("spare", "1"), ("alpha", "2")].map(|(name, value)| (name.to_owned(), value.to_owned())),
         );

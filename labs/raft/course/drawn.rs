@@ -219,7 +219,7 @@ impl Plan {
             ("admin", admins.join("|")),
             ("crashes", self.crashes.to_string()),
         ];
-        let mut options = vec![("servers", self.members.to_string()), ("steps", "true".to_owned())];
+        let mut options = vec![("servers", self.members.to_string())];
         options.extend(client_options(given, &self.clients));
 
         // A default goes without saying, unless `--part` would replace it.

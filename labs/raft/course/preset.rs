@@ -20,7 +20,7 @@ pub(crate) fn preset(given: &LabOptions) -> Vec<(&'static str, String)> {
     let spare = members.saturating_add(1);
     let option = |name, value: &str| (name, value.to_owned());
 
-    let mut preset = vec![option("steps", "true"), ("durable", (part >= 4).to_string())];
+    let mut preset = vec![("durable", (part >= 4).to_string())];
     preset.extend(match part {
         2 => vec![option("clients", "0")],
         3 => Vec::new(),

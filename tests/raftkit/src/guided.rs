@@ -126,6 +126,7 @@ pub fn check_part<D: Design + Default>(
         commands,
         is_durable,
         is_thorough: true,
+        is_recorded: false,
         is_command: false,
         part,
     };

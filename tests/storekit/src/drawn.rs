@@ -29,7 +29,7 @@ pub fn workloads(clients: &[Vec<String>]) -> Vec<KvWorkload> {
 /// Describes a drawn system by its options: `3 servers, 1 client, pre-vote, admin TRANSFER:2`.
 pub fn described(options: &[(&str, String)]) -> String {
     let words = options.iter().filter_map(|(name, value)| match (*name, value.as_str()) {
-        ("workload" | "steps" | "crashes" | "crash", _) | (_, "false") => None,
+        ("workload" | "crashes" | "crash", _) | (_, "false") => None,
         (_, "true") => Some((*name).to_owned()),
         ("servers" | "clients" | "groups", _) => {
             Some(counted(value.parse::<usize>().ok()?, name.trim_end_matches('s')))

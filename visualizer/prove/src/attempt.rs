@@ -32,7 +32,7 @@ pub(crate) struct Task {
     pub(crate) method: Method,
     /// The command that repeats a failure.
     pub(crate) command: String,
-    /// Whether the system [needs](crate::System::needs) a feature that the code may lack.
+    /// Whether the system is one of a list, so that the user has not asked for its features.
     pub(crate) may_skip: bool,
 }
 
@@ -52,8 +52,10 @@ pub(crate) enum Outcome {
         code: u8,
         hint: Option<String>,
     },
-    /// The code lacks the feature that the system needs.
-    Skipped,
+    /// The code lacks these features of a system in a list.
+    Skipped(Vec<String>),
+    /// The code lacks these features, which the user has asked for.
+    Lacks(Vec<String>),
     /// A failure or an error, as `search` reports it.
     Failed(explainer::Answer<shell::Answer>),
 }
@@ -184,17 +186,29 @@ impl Attempt<'_, '_> {
     }
 
     fn failed(&mut self, failure: Results) -> Result<Outcome, ExitCode> {
-        match &failure.verdict {
-            Verdict::HandlerPanicked(fault) if self.may_skip && is_unwritten(&fault.problem) => {
-                Ok(Outcome::Skipped)
-            }
-            _ => Err(self.search.report(self.provable.lab(), failure, self.console, self.found)),
+        let is_todo =
+            matches!(&failure.verdict, Verdict::HandlerPanicked(fault) if is_unwritten(&fault.problem));
+        if is_todo
+            && self.may_skip
+            && let Some(skipped) = self.without_features()
+        {
+            return Ok(skipped);
         }
+        Err(self.search.report(self.provable.lab(), failure, self.console, self.found))
+    }
+
+    /// Returns the outcome for code that lacks features of the system.
+    fn without_features(&self) -> Option<Outcome> {
+        let lacking = Vec::from_iter(self.provable.lacking(&self.search.job).into_iter().map(str::to_owned));
+        if lacking.is_empty() {
+            return None;
+        }
+        Some(if self.may_skip { Outcome::Skipped(lacking) } else { Outcome::Lacks(lacking) })
     }
 
     fn proved(&self, method: Method, unreachable: Vec<String>) -> Outcome {
-        if self.may_skip && !unreachable.is_empty() {
-            return Outcome::Skipped;
+        if let Some(outcome) = self.without_features() {
+            return outcome;
         }
 
         let scenario = &self.search.job.setup.scenario;

@@ -45,7 +45,9 @@ impl Decision<'_> {
         let outcome = self.attempt(Method::Superset, time / 10 * 9)?;
 
         let time = match outcome {
-            Outcome::Proved(_) | Outcome::Failed(_) | Outcome::Skipped => return Ok(outcome),
+            Outcome::Proved(_) | Outcome::Failed(_) | Outcome::Skipped(_) | Outcome::Lacks(_) => {
+                return Ok(outcome);
+            }
             Outcome::Stopped { .. } if self.cancel.is_canceled() => return Ok(outcome),
             // Endless states must not hide a shallow bug.
             Outcome::Stopped { .. } => time / 10,
@@ -54,7 +56,9 @@ impl Decision<'_> {
         };
 
         Ok(match self.attempt(Method::ReducedSearch, time)? {
-            last @ (Outcome::Failed(_) | Outcome::Skipped | Outcome::HidesFields) => last,
+            last @ (Outcome::Failed(_) | Outcome::Skipped(_) | Outcome::Lacks(_) | Outcome::HidesFields) => {
+                last
+            }
             // A search has only so many crashes.
             proved @ Outcome::Proved(_) if !self.system.has_crashes() => proved,
             canceled if self.cancel.is_canceled() => canceled,
@@ -107,7 +111,7 @@ impl Decision<'_> {
         let task = Task {
             method,
             command: self.request.command("prove", &self.system.arguments),
-            may_skip: self.system.needs.is_some(),
+            may_skip: self.request.systems.len() > 1,
         };
         let progress = Arc::clone(&self.progress);
 

@@ -18,7 +18,7 @@ pub struct System {
     pub arguments: Arguments,
     /// The properties and behaviors that its proof leaves out.
     pub left_out: Vec<&'static str>,
-    /// A feature without which the part can be solved. The system is skipped if the code reaches a `todo!`, or cannot reach a goal.
+    /// A feature without which the part can be solved, and whose code a failure may be in.
     pub needs: Option<&'static str>,
 }
 
@@ -45,6 +45,9 @@ pub trait Provable {
 
     /// Returns the goals of a proof, which replace those of the lab's search.
     fn goals(&self, job: &Job) -> Vec<Predicate>;
+
+    /// Returns the features that a system asks for, and that the code does not have.
+    fn lacking(&self, job: &Job) -> Vec<&'static str>;
 
     /// Returns the problem that has the same executions and properties as a search.
     ///

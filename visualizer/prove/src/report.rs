@@ -28,10 +28,11 @@ impl Row<'_> {
         match self.outcome {
             Outcome::Proved(_) => "proved",
             Outcome::Failed(_) => "violated",
-            Outcome::Skipped => "skipped",
+            Outcome::Skipped(_) => "skipped",
             Outcome::Suspected(_)
             | Outcome::Nondeterministic(_)
             | Outcome::Unsupported(_)
+            | Outcome::Lacks(_)
             | Outcome::HidesFields
             | Outcome::Stopped { .. } => "unknown",
         }
@@ -42,10 +43,11 @@ impl Row<'_> {
         match &self.outcome {
             Outcome::Proved(proved) if proved.unreachable.is_empty() => ExitCode::Success,
             Outcome::Proved(_) => ExitCode::GoalNotFound,
-            Outcome::Skipped => ExitCode::Success,
+            Outcome::Skipped(_) => ExitCode::Success,
             Outcome::Suspected(_)
             | Outcome::Nondeterministic(_)
             | Outcome::Unsupported(_)
+            | Outcome::Lacks(_)
             | Outcome::HidesFields => ExitCode::BudgetSpent,
             Outcome::Stopped { code, .. } => of_number(*code),
             Outcome::Failed(answer) => of_number(answer.rest.code),
@@ -96,8 +98,8 @@ impl Row<'_> {
                 format!("the prover does not cover {feature}, and a search {gap}")
             }
             Outcome::HidesFields => "no proof covers a field that serde skips".to_owned(),
-            Outcome::Skipped => {
-                format!("it needs {}, which is not written or never finishes", self.system.needs?)
+            Outcome::Skipped(features) | Outcome::Lacks(features) => {
+                format!("it needs {}, which a short run of your code does not show", features.join(" and "))
             }
             Outcome::Stopped { hint, .. } => {
                 let limit = match self.code() {
@@ -177,7 +179,7 @@ fn print_failure(answer: &explainer::Answer<shell::Answer>, console: &mut Consol
     console.out.write_all(answer.rest.out.as_bytes())
 }
 
-fn left_out(rows: &[Row<'_>]) -> Vec<&'static str> {
+fn left_out<'a>(rows: &'a [Row<'_>]) -> Vec<&'a str> {
     let has_crashes = rows.iter().all(|row| row.system.has_crashes());
     let mut left_out = vec!["anything beyond these systems and bounds"];
     left_out.extend((!has_crashes).then_some("crashes, unless a row names them"));
@@ -185,9 +187,16 @@ fn left_out(rows: &[Row<'_>]) -> Vec<&'static str> {
     left_out
         .extend(BTreeSet::<&str>::from_iter(rows.iter().flat_map(|row| row.system.left_out.iter().copied())));
 
-    let skipped = rows.iter().filter(|row| matches!(row.outcome, Outcome::Skipped));
-    left_out.extend(BTreeSet::from_iter(skipped.filter_map(|row| row.system.needs)));
+    left_out.extend(skipped_features(rows));
     left_out
+}
+
+fn skipped_features<'a>(rows: &'a [Row<'_>]) -> BTreeSet<&'a str> {
+    let features = rows.iter().flat_map(|row| match &row.outcome {
+        Outcome::Skipped(features) => features.as_slice(),
+        _ => &[],
+    });
+    features.map(String::as_str).collect()
 }
 
 fn summary(request: &Request, rows: &[Row<'_>], decisive: Option<&Row<'_>>, width: usize) -> Vec<String> {
@@ -243,7 +252,9 @@ fn next_step(request: &Request, row: &Row<'_>) -> Option<[String; 2]> {
     let (purpose, command) = match (&row.outcome, row.code()) {
         (_, ExitCode::Canceled) => return None,
         // The row says what to change.
-        (Outcome::Nondeterministic(_) | Outcome::Stopped { hint: Some(_), .. }, _) => return None,
+        (Outcome::Nondeterministic(_) | Outcome::Lacks(_) | Outcome::Stopped { hint: Some(_), .. }, _) => {
+            return None;
+        }
         (_, ExitCode::GoalNotFound) => {
             ("to see how far the system gets", command("search") + " --strategy guided --max-states 100000")
         }
@@ -271,10 +282,16 @@ fn json(
     elapsed: Duration,
 ) -> io::Result<Value> {
     let code = decisive.map_or(ExitCode::Success, Row::code);
+    let verdict = match decisive {
+        Some(_) if code == ExitCode::GoalNotFound => "goal-not-found",
+        Some(row) => row.verdict(),
+        None if skipped_features(rows).is_empty() => "proved",
+        None => "partly-proved",
+    };
     let mut json = json!({
         "lab": request.lab,
         "command": request.command("prove", &request.given),
-        "verdict": if code == ExitCode::GoalNotFound { "goal-not-found" } else { decisive.map_or("proved", Row::verdict) },
+        "verdict": verdict,
         "exit_code": code.number(),
         "seconds": elapsed.as_secs_f64(),
         "systems": Vec::from_iter(rows.iter().map(|row| row.json(request))),

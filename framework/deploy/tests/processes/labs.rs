@@ -108,12 +108,13 @@ pub(crate) fn several_machines_run_one_cluster() {
     }
     leader(&mut machines[0].1);
     assert_eq!(ask(&machines[1].1, &Raft, "PUT:k:v"), "PutOk");
-    // A cluster from before an option existed continues with its default, and with no other value.
+    // A cluster from before an option existed continues with its default, and with no other value. It may have one that is gone.
     let (older, node) = (folders.path().join("older"), Address::server(1));
     let join =
         |options: &LabOptions| Cluster::join(&older, &Raft, options.clone(), &program, hosts.clone(), node);
     let mut changed = options.clone();
     changed.own.remove("lease");
+    changed.own.insert("steps".to_owned(), "false".to_owned());
     join(&changed).unwrap();
     join(&options).unwrap();
     assert_eq!(Cluster::open(&older).unwrap().plan().cluster, machines[0].1.plan().cluster);

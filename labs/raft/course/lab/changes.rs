@@ -37,33 +37,24 @@ impl Seen {
     }
 }
 
-/// A change that `--admin` asks for.
-#[derive(Debug)]
-struct Change {
-    voters: Servers,
-    /// The new voters that lack a `LEARN` before it.
-    strangers: Servers,
-}
-
 /// The tracker of a search with membership changes.
 #[derive(Debug)]
 pub(crate) struct Changes {
-    asked: Vec<Change>,
+    /// The new voters of each change that `--admin` asks for.
+    asked: Vec<Servers>,
     /// By the new voters.
     seen: Mutex<SortedMap<Servers, Seen>>,
 }
 
 impl Changes {
-    /// Returns a tracker for the commands of these administrators, unless they were never meant to change the voters.
-    pub(crate) fn new(members: &Servers, has_spare: bool, admins: &[Vec<AdminCommand>]) -> Option<Self> {
-        let asked = Vec::from_iter((0..admins.len()).flat_map(|admin| changes_of(admin, admins, members)));
-        let lacks_admin = has_spare && admins.iter().all(Vec::is_empty);
+    /// Returns a tracker for the commands of all administrators, unless they were never meant to change the voters.
+    pub(crate) fn new(has_spare: bool, commands: &[AdminCommand]) -> Option<Self> {
+        let asked = Vec::from_iter(commands.iter().filter_map(|command| match command {
+            AdminCommand::ChangeMembership { voters, .. } => Some(voters.clone()),
+            _ => None,
+        }));
+        let lacks_admin = has_spare && commands.is_empty();
         (lacks_admin || !asked.is_empty()).then(|| Self { asked, seen: Mutex::default() })
-    }
-
-    /// Returns the first new voter that is not a learner when its change is asked for.
-    pub(crate) fn stranger(&self) -> Option<Address> {
-        self.asked.iter().find_map(|change| change.strangers.first().copied())
     }
 
     fn seen(&self) -> MutexGuard<'_, SortedMap<Servers, Seen>> {
@@ -112,69 +103,33 @@ impl Tracker for Changes {
         let furthest = all.values().filter(|seen| seen.is_joint).max_by_key(|seen| seen.is_done);
         let mut tracked = Tracked::default();
 
-        let has_other_changes = all.keys().any(|voters| self.asked.iter().all(|it| it.voters != *voters));
+        let has_other_changes = all.keys().any(|voters| self.asked.iter().all(|it| it != voters));
         if let Some(seen) = furthest.filter(|_| has_generated && has_other_changes) {
             tracked.lines.push(format!("membership: at least one change {}", seen.describe()));
             return tracked;
         }
 
         if furthest.is_none() {
-            let reason = match (self.asked.is_empty(), all.is_empty()) {
-                (true, _) => "; ask for one with `--admin`",
-                (false, true) => "; `--part 8 --strategy bfs` alone searches a change that is small enough",
-                (false, false) => "",
-            };
-            tracked.warnings.push(format!(
-                "no change of the voters began, so this search says nothing about joint consensus{reason}"
-            ));
+            let missed = "no change of the voters began, so this search says nothing about joint consensus";
+            if self.asked.is_empty() {
+                tracked.warnings.push(format!("{missed}; ask for one with `--admin`"));
+            } else if all.is_empty() {
+                let advice = "`--part 8 --strategy bfs` alone searches a change that is small enough";
+                tracked.missed = Some(format!("{missed}; {advice}"));
+            } else {
+                tracked.missed = Some(missed.to_owned());
+            }
         }
-        for change in &self.asked {
-            let mut seen = all.get(&change.voters).copied().unwrap_or_default();
-            if seen.is_refused && !change.strangers.is_empty() {
-                // Any success is that of another command or system with the same new voters.
-                seen = Seen { is_refused: true, ..Seen::default() };
-            }
 
+        for voters in &self.asked {
+            let seen = all.get(voters).copied().unwrap_or_default();
             let place = if has_generated && seen.is_joint { "in at least one system, " } else { "" };
-            let voters = numbers(&change.voters);
-            tracked.lines.push(format!("membership: {place}the change to {voters} {}", seen.describe()));
-
-            let missing = change.strangers.iter().filter_map(|server| server.number());
-            let missing = String::from_iter(missing.map(|number| format!("LEARN:{number};")));
-            if !missing.is_empty() && (has_generated || !seen.is_joint && !seen.is_done) {
-                tracked.warnings.push(format!(
-                    "only a learner can become a voter: in `--admin`, put `{missing}` before the change to {voters}"
-                ));
-            }
+            tracked.lines.push(format!(
+                "membership: {place}the change to {} {}",
+                numbers(voters),
+                seen.describe()
+            ));
         }
         tracked
     }
-}
-
-/// Returns the changes that one administrator asks for. The others may add a learner at any time.
-fn changes_of(admin: usize, admins: &[Vec<AdminCommand>], members: &Servers) -> Vec<Change> {
-    let others = [&admins[..admin], &admins[admin + 1..]].concat().concat();
-    let mut present = members.clone();
-    let mut learners = Servers::new();
-
-    let mut changes = Vec::new();
-    for command in &admins[admin] {
-        match command {
-            AdminCommand::AddLearner(server) => _ = learners.insert(*server),
-            AdminCommand::RemoveLearner(server) => _ = learners.remove(server),
-            AdminCommand::ChangeMembership { voters, retain } => {
-                let mut strangers = &(voters - &present) - &learners;
-                strangers.retain(|server| !others.contains(&AdminCommand::AddLearner(*server)));
-                changes.push(Change { voters: voters.clone(), strangers });
-
-                if *retain {
-                    learners.append(&mut present);
-                }
-                learners = &learners - voters;
-                present.clone_from(voters);
-            }
-            AdminCommand::TransferLeadership(_) | AdminCommand::GetConfiguration => {}
-        }
-    }
-    changes
 }

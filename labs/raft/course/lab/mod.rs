@@ -1,7 +1,9 @@
 //! Builds systems of this lab for the `lab` command.
 
 mod changes;
+mod requests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
@@ -13,7 +15,7 @@ use framework::testing::{
 };
 
 use self::changes::Changes;
-use crate::admin::{AdminClient, AdminParser};
+use crate::admin::{AdminClient, AdminCommand, AdminParser};
 use crate::client::RaftClient;
 use crate::design::erased::ErasedDesign;
 use crate::design::{Design, Handout, Reconfigurable, add_servers};
@@ -33,8 +35,7 @@ use crate::server::RaftServer;
 /// that adds them; then the goal is that it finishes, too. The other options turn on the features of parts 5 to 7 and 9.
 /// `--part 5` sets all of them for one part.
 ///
-/// All properties of states are checked, and those of the clients' results that lab 1 has. Properties of steps make a
-/// search slower, so they are checked only with `--steps true`.
+/// All properties of states and of steps are checked, and those of the clients' results that lab 1 has.
 #[derive(Clone, Copy, Debug)]
 pub struct Raft;
 
@@ -55,12 +56,6 @@ impl Raft {
         options: &LabOptions,
     ) -> Result<Scenario, String> {
         scenario(design, options)
-    }
-
-    /// Returns a server that the value of `--admin` makes a voter although it is not a learner by then.
-    #[doc(hidden)]
-    pub fn stranger_in(admin: &str, members: u16) -> Option<Address> {
-        changes(members, false, admin)?.stranger()
     }
 
     /// Returns the part that the options name.
@@ -91,7 +86,6 @@ impl Lab for Raft {
                        By default, it searches as the part's guided test does: with `--strategy auto --accept-bound`",
                 default: "",
             },
-            LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "durable",
                 help: "Check that term, vote and log are persisted (part 4)",
@@ -173,6 +167,10 @@ impl Lab for Raft {
         small_system(given)
     }
 
+    fn check_request(&self, options: &LabOptions) -> Result<(), String> {
+        requests::check(&members(options), &administrators(options)?)
+    }
+
     fn tracker(&self, options: &LabOptions) -> Option<Arc<dyn Tracker>> {
         // The methods of `Inspect` that are about the log need not be written yet.
         if part(options) == Ok(Some(2)) {
@@ -180,7 +178,7 @@ impl Lab for Raft {
         }
 
         let has_spare = options.own("spare").is_ok_and(|spare: u16| spare > 0);
-        Some(Arc::new(changes(options.servers.unwrap_or(3), has_spare, options.own.get("admin")?)?))
+        Some(Arc::new(Changes::new(has_spare, &administrators(options).ok()?.concat())?))
     }
 
     fn default_workload(&self) -> Option<&'static str> {
@@ -213,7 +211,7 @@ impl Lab for Raft {
     // the solution, and be compiled again with it.
     #[inline]
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
-        let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        let members = members(options);
         if has_leases(options) == Ok(true) {
             return lease_guidance::<ErasedDesign<Leased>>(&Group::of(system).with_members(members));
         }
@@ -231,7 +229,7 @@ impl Lab for Raft {
 
     #[inline]
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
-        let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        let members = members(options);
         if has_leases(options) == Ok(true) {
             return lease_rules::<ErasedDesign<Leased>>(&Group::of(system).with_members(members));
         }
@@ -312,9 +310,9 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
         features: asked,
         has_leases: has_leases(options)?,
         is_administered: changes,
-        // Only `--steps true` relies on this list, which a running cluster need not respect.
         commands: commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?,
-        is_thorough: options.own("steps")?,
+        is_thorough: true,
+        is_recorded: options.own.contains_key(LabOptions::RECORDED),
         is_durable: options.own("durable")?,
         is_command: true,
         part,
@@ -322,10 +320,8 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));
     if part == Some(2) {
         // The methods of `Inspect` that are about the log need not be written yet.
-        let mut step_invariants = Vec::new();
-        if scope.is_thorough {
-            step_invariants = [group.election_step_invariants(), group.cause_invariants(changes)].concat();
-        }
+        let causes = group.cause_invariants(changes || scope.is_recorded);
+        let step_invariants = [group.election_step_invariants(), causes].concat();
         return Ok(Scenario {
             system,
             invariants: group.election_invariants(),
@@ -350,10 +346,15 @@ fn commands(admin: &str) -> impl Iterator<Item = &str> {
     admin.split([';', '|']).map(str::trim).filter(|command| !command.is_empty())
 }
 
-fn changes(members: u16, has_spare: bool, admin: &str) -> Option<Changes> {
-    let parsed = |admin| commands(admin).filter_map(|text| AdminParser.command(text).ok()).collect();
-    let admins = Vec::from_iter(admin.split('|').map(parsed));
-    Changes::new(&(1..=members).map(Address::server).collect(), has_spare, &admins)
+/// Returns the commands of each administrator.
+fn administrators(options: &LabOptions) -> Result<Vec<Vec<AdminCommand>>, String> {
+    let parsed = |admin| commands(admin).map(|text| AdminParser.command(text)).collect();
+    options.own::<String>("admin")?.split('|').map(parsed).collect()
+}
+
+/// Returns the first voters.
+fn members(options: &LabOptions) -> BTreeSet<Address> {
+    (1..=options.servers.unwrap_or(3)).map(Address::server).collect()
 }
 
 fn members_stay(admin: &str) -> bool {
@@ -422,13 +423,12 @@ mod tests {
 
     use super::*;
 
-    fn options(steps: &str) -> LabOptions {
-        let mut own: BTreeMap<String, String> = Raft
+    fn options() -> LabOptions {
+        let own: BTreeMap<String, String> = Raft
             .options()
             .into_iter()
             .map(|option| (option.name.to_owned(), option.default.to_owned()))
             .collect();
-        own.insert("steps".to_owned(), steps.to_owned());
         LabOptions { own, ..LabOptions::default() }
     }
 
@@ -438,8 +438,8 @@ mod tests {
     }
 
     #[test]
-    fn checks_everything_about_states_and_steps_if_asked() {
-        let scenario = Raft.scenario(&options("false")).unwrap();
+    fn checks_everything_about_states_and_steps() {
+        let scenario = Raft.scenario(&options()).unwrap();
         assert_eq!(scenario.system.len(), 4);
         let (invariants, steps) = names(&scenario);
         insta::assert_snapshot!(invariants.join("\n"), @r"
@@ -459,9 +459,7 @@ mod tests {
         clients got the expected results
         term, vote and log are persisted
         ");
-        assert!(steps.is_empty());
-        let scenario = Raft.scenario(&options("true")).unwrap();
-        insta::assert_snapshot!(names(&scenario).1.join("\n"), @r"
+        insta::assert_snapshot!(steps.join("\n"), @r"
         terms never decrease
         one vote a term
         leaders were candidates
@@ -482,15 +480,42 @@ mod tests {
     }
 
     #[test]
+    fn the_stored_option_steps_changes_nothing() {
+        let mut stored = options();
+        stored.own.insert("steps".to_owned(), "false".to_owned());
+        assert_eq!(names(&Raft.scenario(&stored).unwrap()), names(&Raft.scenario(&options()).unwrap()));
+    }
+
+    #[test]
+    fn a_recorded_run_may_have_got_any_commands() {
+        for (admin, property) in [
+            ("CHANGE:1,2", "an administrator's command is executed once"),
+            ("", "a message of an earlier term changes no term and no role"),
+        ] {
+            let is_checked = |options: &LabOptions| {
+                let scenario = Raft.scenario(options).unwrap();
+                let (invariants, steps) = names(&scenario);
+                invariants.contains(&property) || steps.contains(&property)
+            };
+            let mut options = options();
+            options.own.insert("admin".to_owned(), admin.to_owned());
+            assert!(is_checked(&options), "{property}");
+
+            options.own.insert(LabOptions::RECORDED.to_owned(), String::new());
+            assert!(!is_checked(&options), "{property}");
+        }
+    }
+
+    #[test]
     fn without_clients_the_goal_is_a_leader() {
-        let scenario = Raft.scenario(&LabOptions { clients: Some(0), ..options("false") }).unwrap();
+        let scenario = Raft.scenario(&LabOptions { clients: Some(0), ..options() }).unwrap();
         assert_eq!((scenario.system.len(), scenario.goals[0].name()), (3, "a server is leader"));
-        let scenario = Raft.scenario(&options("false")).unwrap();
+        let scenario = Raft.scenario(&options()).unwrap();
         assert_eq!(scenario.goals[0].name(), "all clients are done");
     }
 
     fn of_part(part: u8) -> LabOptions {
-        let mut options = options("false");
+        let mut options = options();
         options.own.insert("part".to_owned(), part.to_string());
         options
     }
@@ -548,17 +573,73 @@ mod tests {
     }
 
     #[test]
+    fn the_command_that_repeats_a_generated_system_is_accepted() {
+        for number in 0..2_000 {
+            let mut count = number;
+            let mut options = options();
+            let mut below = |limit| {
+                count = count * 48_271 % 2_147_483_647 + 1;
+                count % limit
+            };
+            for (name, value) in Raft.vary(&options, number, &mut below) {
+                match name {
+                    "servers" => options.servers = value.parse().ok(),
+                    _ => _ = options.own.insert(name.to_owned(), value),
+                }
+            }
+            assert_eq!(Raft.check_request(&options), Ok(()), "{options:?}");
+        }
+    }
+
+    #[test]
+    fn commands_that_cannot_happen_are_refused() {
+        let check = |admin: &str| {
+            let mut options = LabOptions { servers: Some(2), ..options() };
+            options.own.insert("admin".to_owned(), admin.to_owned());
+            Raft.check_request(&options)
+        };
+
+        for (admin, reason) in [
+            ("CHANGE:1,3", "put `LEARN:3;`"),
+            ("LEARN:3;FORGET:3;CHANGE:1,3", "put `LEARN:3;`"),
+            ("CHANGE:1;CHANGE:1,2", "put `LEARN:2;`"),
+            ("LEARN:3;TRANSFER:3", "server3 is never a voter"),
+            ("CHANGE:", "no voters"),
+            ("CHANGE:1,2", "are the voters already"),
+            ("LEARN:2", "server2 is always a voter"),
+            ("FORGET:3", "server3 is never a learner"),
+        ] {
+            assert!(
+                check(admin).is_err_and(|refusal| refusal.contains(reason)),
+                "{admin}: {:?}",
+                check(admin)
+            );
+        }
+        for admin in [
+            "",
+            "CONFIG",
+            "TRANSFER:2",
+            "LEARN:3;FORGET:3",
+            "CHANGE:1,3|LEARN:3",
+            "RETAIN:1;CHANGE:1,2",
+            "LEARN:3;CHANGE:1,3;TRANSFER:3",
+            "CHANGE:;CHANGE:1",
+        ] {
+            assert_eq!(check(admin), Ok(()), "{admin}");
+        }
+    }
+
+    #[test]
     fn refusals_name_what_to_give() {
         let refusal = |options: LabOptions| Raft.scenario(&options).unwrap_err();
-        let none = LabOptions { servers: Some(0), ..options("false") };
+        let none = LabOptions { servers: Some(0), ..options() };
         insta::assert_snapshot!(refusal(none), @"a group needs a server; give `--servers 1` or more");
-        insta::assert_snapshot!(refusal(options("yes")), @"`--steps yes` is neither `true` nor `false`");
     }
 
     #[test]
     fn an_administrator_changes_the_members() {
         let with = |spare: &str, admin: &str| {
-            let mut options = options("false");
+            let mut options = options();
             options.own.insert("spare".to_owned(), spare.to_owned());
             options.own.insert("admin".to_owned(), admin.to_owned());
             Raft.scenario(&options)

@@ -46,8 +46,10 @@ pub struct Scope {
     pub commands: Vec<AdminCommand>,
     /// Whether the servers must persist their state.
     pub is_durable: bool,
-    /// Whether the slow properties are wanted: those of steps, and those that run copies of servers.
+    /// Whether the slow properties of states are wanted, such as those that run copies of servers.
     pub is_thorough: bool,
+    /// Whether it is a cluster's recorded run, which may have got other commands too.
+    pub is_recorded: bool,
     /// Whether `cargo lab` asks. Otherwise a test does.
     pub is_command: bool,
     /// The part whose own test asks. It also demands what later parts can be solved without.
@@ -82,6 +84,7 @@ impl Scope {
         // The search of a part knows all commands, and part 7 can be solved without part 8.
         let knows_commands = !self.is_command || self.part.is_some();
         let members_change = if knows_commands { !changes.is_empty() } else { self.is_administered };
+        let counts_changes = self.is_thorough && !self.is_recorded && !changes.is_empty();
 
         // A pipelining leader saves entries late, and does part of its work after the handler.
         let saves_at_once = self.is_durable && !(self.is_command && self.features.pipelining);
@@ -118,7 +121,7 @@ impl Scope {
             row(Membership, members_change, p::only_voters_campaign(group)),
             row(Membership, members_change, p::one_active_leader(group)),
             row(Membership, members_change, p::finished_changes_are_committed(group)),
-            row(Thorough, self.is_thorough && !changes.is_empty(), p::changes_happen_once(group, changes)),
+            row(Thorough, counts_changes, p::changes_happen_once(group, changes)),
             row(Thorough, probes && snapshots, logs_stay_compacted::<N>(every)),
             row(Thorough, probes && checks_quorum, p::answers_keep_the_leader(group)),
         ]
@@ -126,31 +129,30 @@ impl Scope {
 
     /// The properties of steps. A search that checks any is slower: it has to take every step.
     fn step_rows<N: Node + Inspect>(&self, group: &Group<N>) -> Vec<Row<StepPredicate>> {
-        let thorough = self.is_thorough;
-        let saves_late = self.is_durable && self.features.pipelining;
+        let may_get_commands = self.is_administered || self.is_recorded;
         let hands_over = self.commands.iter().any(is_transfer) && !self.features.pipelining;
 
         vec![
-            row(Election, thorough, p::terms_never_decrease::<N>()),
-            row(Election, thorough, p::one_vote_a_term::<N>()),
-            row(Election, thorough, p::leaders_were_candidates(group)),
-            row(Log, thorough, p::commit_index_never_decreases::<N>()),
-            row(Log, thorough, p::committed_entries_never_change::<N>()),
-            row(Log, thorough, p::leader_append_only::<N>()),
-            row(Log, thorough, p::only_own_term_is_counted::<N>()),
-            row(Log, thorough, p::entries_are_made_by_leaders::<N>()),
-            row(Log, thorough, p::last_applied_never_decreases::<N>()),
-            row(Log, thorough, p::snapshots_never_get_older::<N>()),
+            row(Election, true, p::terms_never_decrease::<N>()),
+            row(Election, true, p::one_vote_a_term::<N>()),
+            row(Election, true, p::leaders_were_candidates(group)),
+            row(Log, true, p::commit_index_never_decreases::<N>()),
+            row(Log, true, p::committed_entries_never_change::<N>()),
+            row(Log, true, p::leader_append_only::<N>()),
+            row(Log, true, p::only_own_term_is_counted::<N>()),
+            row(Log, true, p::entries_are_made_by_leaders::<N>()),
+            row(Log, true, p::last_applied_never_decreases::<N>()),
+            row(Log, true, p::snapshots_never_get_older::<N>()),
             // With pipelining, it stands in for the invariants of persistence.
-            row(Log, thorough || saves_late, p::durable_state_survives(group)),
-            row(Retention, thorough, p::matching_entries_stay::<N>()),
-            row(Retention, thorough, p::pre_votes_keep_the_term::<N>()),
-            row(Cause, thorough, votes_follow_requests::<N>()),
-            row(Cause, thorough, group.terms_have_a_source()),
+            row(Log, true, p::durable_state_survives(group)),
+            row(Retention, true, p::matching_entries_stay::<N>()),
+            row(Retention, true, p::pre_votes_keep_the_term::<N>()),
+            row(Cause, true, votes_follow_requests::<N>()),
+            row(Cause, true, group.terms_have_a_source()),
             // An administrator's command, which any server may forward, can depose a leader.
-            row(Cause, thorough && !self.is_administered, stale_servers_change_nothing::<N>()),
-            row(Thorough, thorough && self.is_administered, p::new_voters_have_caught_up(group)),
-            row(Thorough, thorough && hands_over, p::handover_stops_commands::<N>()),
+            row(Cause, !may_get_commands, stale_servers_change_nothing::<N>()),
+            row(Thorough, self.is_administered, p::new_voters_have_caught_up(group)),
+            row(Thorough, hands_over, p::handover_stops_commands::<N>()),
         ]
     }
 
@@ -213,13 +215,13 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns all properties of steps. A search that checks them is slower: it has to take every step.
     #[inline(never)]
     pub fn step_invariants(&self) -> Vec<StepPredicate> {
-        select(&thorough(false).step_rows(self), &[Election, Log])
+        select(&Scope::default().step_rows(self), &[Election, Log])
     }
 
     /// Returns the properties of steps that are about elections alone, for part 2.
     #[inline(never)]
     pub fn election_step_invariants(&self) -> Vec<StepPredicate> {
-        select(&thorough(false).step_rows(self), &[Election])
+        select(&Scope::default().step_rows(self), &[Election])
     }
 
     /// Returns the properties about why a vote, a term or a role may change. A message cannot have a later term than its sender has

@@ -1,6 +1,7 @@
 //! Raft's side of `cargo lab prove`: its rounds, its view and its systems. This is not a stable interface.
 #![doc(hidden)]
 
+mod features;
 mod systems;
 mod terms;
 mod watched;
@@ -22,13 +23,12 @@ const EXAMPLES: &str = "Examples:
   cargo lab prove raft --part 3 --servers 5 --max-term 1  # only this one";
 
 /// The help of those options whose meaning or default differs from a search.
-const HELP: [(&str, &str); 9] = [
+const HELP: [(&str, &str); 8] = [
     ("part", "The part: 2, 3, 4 or 8. Alone, it proves several systems"),
     ("servers", "Number of servers at the start; 3 by default"),
     ("clients", "Number of clients; 1, or 0 in parts 2 and 8"),
     ("workload", "The commands of each client; by default `APPEND:k:%a`, where `%a` is its name"),
     ("spare", "Number of servers that join; inferred from `--admin`"),
-    ("steps", "Also prove the step invariants; true by default"),
     ("durable", "Prove that term, vote and log are persisted; by default from part 4 on, never in part 2"),
     ("max-term", "The last term; 2 by default"),
     ("max-log", "The greatest length of a log"),
@@ -70,6 +70,10 @@ impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
             return of_lab;
         }
         terms::goals::<D::Server>(of_lab, &job.lab_options, bound(job, "max-log"))
+    }
+
+    fn lacking(&self, job: &Job) -> Vec<&'static str> {
+        features::lacking::<D>(&job.lab_options)
     }
 
     fn problem(&self, job: &Job) -> Result<Problem, String> {

@@ -6,7 +6,7 @@ use framework::Address;
 use framework::testing::{CommandParser, LabOptions};
 use prove::{Arguments, System};
 use raft::small::{APPEND, LISTS, SmallSystem};
-use raft::{AdminCommand, AdminParser, Raft};
+use raft::{AdminCommand, AdminParser};
 use trace::numbers::counted;
 
 const PARTS: &str = "2 (elections), 3 (replication), 4 (persistence) or 8 (membership)";
@@ -62,7 +62,6 @@ fn listed(part: &str, row: &SmallSystem) -> Result<System, String> {
     ];
     let given = options.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)));
 
-    // A server can ignore the option of a part that it lacks, but not a command.
     let has_transfer = admins.iter().any(|commands| commands.contains("TRANSFER"));
     let needs = has_transfer.then_some("leadership transfer (part 7)");
     Ok(System { needs, ..system(part, &given.collect())? })
@@ -101,13 +100,12 @@ fn system(part: &str, given: &Arguments) -> Result<System, String> {
     let admin = all.get("admin").cloned().unwrap_or_default();
     let texts = Vec::from_iter(admin.split([';', '|']).map(str::trim).filter(|text| !text.is_empty()));
     let commands = texts.iter().map(|text| AdminParser.command(text)).collect::<Result<Vec<_>, _>>()?;
-    if let Some(new) = Raft::stranger_in(&admin, servers as u16).and_then(|server| server.number()) {
-        return Err(format!(
-            "only a learner can become a voter: in `--admin`, put `LEARN:{new};` just before the change"
-        ));
-    }
     if all.contains_key("admin") {
-        let last = AdminParser::servers(&texts)?.iter().filter_map(|server| server.number()).max();
+        let learners = commands.iter().filter_map(|command| match command {
+            AdminCommand::AddLearner(server) => server.number(),
+            _ => None,
+        });
+        let last = learners.max();
         default(&mut all, "spare", u64::from(last.unwrap_or_default()).saturating_sub(servers));
     }
 
@@ -138,7 +136,6 @@ fn left_out(part: &str, all: &Arguments, commands: &[AdminCommand]) -> Vec<&'sta
         (number(all, "snapshot-every") > longest_log, "snapshots, since no log gets long enough"),
         (part == "2", "logs, persistence and membership"),
         (part == "3" && !is("durable", "true") || is("durable", "false"), "persistence (`--durable`)"),
-        (is("steps", "false"), "the properties of `--steps`"),
         (has_sequences, "pauses between commands"),
     ];
     rows.into_iter().filter(|(applies, _)| *applies).map(|(_, what)| what).collect()

@@ -22,19 +22,17 @@ fn searched(admin: &str, adapt: impl Fn(&mut Query)) -> (Report, String) {
 
     let report = query.run(&scenario.system).unwrap();
     let tracked = query.tracker.unwrap().progress(false);
-    (report, [tracked.lines, tracked.warnings].concat().join("\n"))
+    (
+        report,
+        [tracked.lines, tracked.warnings, Vec::from_iter(tracked.missed.map(|it| format!("missed: {it}")))]
+            .concat()
+            .join("\n"),
+    )
 }
 
 #[test]
-fn each_change_is_reported_with_the_learner_that_it_lacks() {
-    let admins = [
-        "",
-        "CHANGE:1",
-        "CHANGE:2;LEARN:2",
-        "CHANGE:2|LEARN:2",
-        "LEARN:2;FORGET:2;RETAIN:2",
-        "learn:2;change:1,2;change:1;change:1,2",
-    ];
+fn each_change_is_reported() {
+    let admins = ["", "CHANGE:1", "CHANGE:2;LEARN:2", "CHANGE:2|LEARN:2", "learn:2;change:1,2;change:1"];
     let reports = admins.map(|admin| format!("--admin '{admin}'\n{}", searched(admin, |_| {}).1));
     insta::assert_snapshot!(reports.join("\n\n"));
 }

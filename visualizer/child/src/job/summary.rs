@@ -215,6 +215,12 @@ impl Summary {
         Self { scope: Vec::new(), ..self }
     }
 
+    /// Replaces the verdict of a search that has missed its subject.
+    pub fn withdraw_pass(&mut self, reason: &str) {
+        self.verdict = format!("inconclusive: {reason}");
+        self.next_steps.clear();
+    }
+
     /// Adds how far the search has got.
     pub fn add_progress(&mut self, tracked: Tracked) {
         // More of a search that has missed its subject may miss it again.

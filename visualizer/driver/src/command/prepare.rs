@@ -15,6 +15,7 @@ use crate::options::Request;
 const PRESET_STEPS: u64 = 200_000;
 
 pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Result<Job, NoScenario> {
+    lab.check_request(&request.lab).map_err(NoScenario::Refused)?;
     let mut job = Job::of(lab, request.lab.clone(), Setup::of(lab, &request.lab)?);
     job.command.clone_from(&request.command);
     for (bound, max) in &request.bounds {

@@ -3,7 +3,7 @@
 use child::job::{Answer, Job, JobError};
 use explainer::Found;
 use framework::testing::{Lab, Tracked};
-use search::{Disk, DiskError, QueryError, Syntax};
+use search::{Conclusion, Disk, DiskError, QueryError, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::TraceFile;
@@ -82,9 +82,18 @@ pub(super) fn run(
         notes.push(note.clone());
         summary.notes.push(note);
     }
-    if let Some(tracked) = progress(&job, &answer, is_shared) {
+    if let Some(mut tracked) = progress(&job, &answer, is_shared) {
         notes.extend_from_slice(&tracked.lines);
         answer.report.warnings.extend_from_slice(&tracked.warnings);
+        if let Some(missed) = &tracked.missed {
+            answer.report.warnings.push(missed.clone());
+            if answer.report.conclusion == Conclusion::Passed {
+                answer.report.conclusion = Conclusion::Undecided;
+                summary.withdraw_pass(missed);
+            } else {
+                tracked.warnings.push(missed.clone());
+            }
+        }
         summary.add_progress(tracked);
     }
     answer.report.notes.splice(..0, notes);
@@ -101,7 +110,7 @@ fn progress(job: &Job, answer: &Answer, is_shared: bool) -> Option<Tracked> {
     let mut tracked = tracker.progress(report.details.systems > 1);
 
     if is_shared || job.query.disk.as_ref().is_some_and(|disk| disk.resume) {
-        for line in tracked.lines.iter_mut().chain(&mut tracked.warnings) {
+        for line in tracked.lines.iter_mut().chain(&mut tracked.warnings).chain(&mut tracked.missed) {
             line.push_str(" (judged only by the states that this process has checked)");
         }
     }

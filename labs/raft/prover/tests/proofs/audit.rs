@@ -180,7 +180,7 @@ fn audit(problem: &Problem, mut query: Query, start: &State, max_states: usize) 
 fn set_up<D: Reconfigurable + Default + Copy>(design: D, case: Case) -> (Problem, Query, State) {
     let spare = if case.admin.is_empty() { "0" } else { "1" };
     let defaults = Raft.options().into_iter().map(|option| (option.name, option.default));
-    let own = defaults.chain([("steps", "true"), ("admin", case.admin), ("spare", spare)]);
+    let own = defaults.chain([("admin", case.admin), ("spare", spare)]);
     let options = LabOptions {
         servers: Some(case.servers),
         clients: Some(case.clients),

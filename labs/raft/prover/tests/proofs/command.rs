@@ -21,6 +21,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         trial("command::a_violation_has_a_saved_trace", violations),
         trial("command::figure_8_has_a_trace_with_only_the_invariants_of_figure_3", figure_8),
         trial("command::a_search_decides_the_features_that_a_superset_lacks", searched),
+        trial("command::only_features_that_the_code_has_are_proved", features),
         trial("command::limits_are_unknown", unknown),
         trial("command::a_proof_in_which_nothing_happens_is_no_success", vacuous),
         trial("command::bad_options_are_refused", refused),
@@ -116,10 +117,29 @@ fn skipped(trap: &str) {
     let run = Run::of(&variables, "--part 8 --max-time 1h --json --trace t.json");
     let json = run.json();
     assert!(run.code == 0 && json["left_out"].to_string().contains("leadership transfer"), "{run:?}");
+    assert_eq!(json["verdict"], "partly-proved");
     assert!(!run.folder.path().join("t.json").exists());
 
     let rows = json["systems"].as_array().expect("it is a list");
     assert_eq!(Vec::from_iter(rows.iter().map(|row| &row["verdict"])), ["skipped", "proved"]);
+}
+
+fn features() {
+    for (option, feature) in [
+        ("--snapshot-every 1", "snapshots"),
+        ("--read-index", "read-index"),
+        ("--pre-vote", "pre-vote"),
+        ("--check-quorum", "check-quorum"),
+    ] {
+        let options = format!("--part 3 --servers 1 --max-term 1 {option}");
+        let run = Run::of(&[(DESIGN, "quiet"), (TRAP, "plain")], &options);
+        assert!(run.code == 20 && run.text.contains(&format!("it needs {feature} (")), "{run:?}");
+
+        for (design, _) in raft_variants::right() {
+            let run = Run::of(&[(DESIGN, design)], &options);
+            assert!(run.code == 0 && run.text.starts_with("proved "), "{design}: {run:?}");
+        }
+    }
 }
 
 fn figure_8() {
@@ -162,7 +182,11 @@ fn violations() {
         ("quiet+CountsOldTerms", "--part 3", "only entries of its own term are committed by a leader"),
         ("naive+LosesVote", "--servers 2", "term, vote and log are persisted"),
         // Only a crash inside a handler shows it.
-        ("quiet+SavesLate", "--part 4 --clients 0 --steps false", "a leader has the votes of a majority"),
+        (
+            "quiet+SavesLate",
+            "--part 4 --clients 0",
+            "a new term is one's own election or another server's term",
+        ),
         // No search gets this deep.
         ("etcd-like+NeverGoesBack", "--part 8 --servers 3", "the newest configuration in the log is used"),
     ] {
@@ -239,6 +263,8 @@ fn refused() {
         ("--admin CHANGE:1,2,4", "put `LEARN:4;`"),
         ("--admin LEARN:4;FORGET:4;CHANGE:1,2,4", "put `LEARN:4;`"),
         ("--admin CHANGE:1,2;CHANGE:1,2,3", "put `LEARN:3;`"),
+        ("--servers 2 --admin TRANSFER:9", "server9 is never a voter"),
+        ("--servers 2 --admin CHANGE:1;TRANSFER:9", "there are 2 servers"),
         ("--admin JOIN:4", "is not a command"),
         ("--part 8 --spare 0", "add it with `--spare`"),
         ("--part 3 --strategy bfs", "unexpected argument"),

@@ -23,6 +23,9 @@ impl<P: Provable> Provable for Shortened<P> {
     fn goals(&self, job: &Job) -> Vec<Predicate> {
         self.0.goals(job)
     }
+    fn lacking(&self, job: &Job) -> Vec<&'static str> {
+        self.0.lacking(job)
+    }
     fn problem(&self, job: &Job) -> Result<Problem, String> {
         self.0.problem(job)
     }

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) const DESIGN: &str = "PROOF_DESIGN";
 /// With `abort@2`, a leader aborts if its log has two entries when it is asked to change the voters. With `unwritten` or `ignored`, servers
-/// lack leadership transfer.
+/// lack leadership transfer. With `plain`, they ignore their options.
 pub(crate) const TRAP: &str = "PROOF_TRAP";
 
 #[derive(Clone, Copy)]
@@ -50,7 +50,9 @@ impl Design for Other {
     type Client = VariantClient;
 
     fn server(&self, own: Address, members: &[Address], options: &Options) -> Rigged {
-        Rigged(self.0.server(own, members, options))
+        let plain = Options { noop: options.noop, ..Options::default() };
+        let is_plain = env::var(TRAP).is_ok_and(|trap| trap == "plain");
+        Rigged(self.0.server(own, members, if is_plain { &plain } else { options }))
     }
 
     fn client(&self, servers: &[Address]) -> VariantClient {
@@ -80,6 +82,9 @@ impl Lab for OtherLab {
     }
     fn preset(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
         Raft.preset(given)
+    }
+    fn check_request(&self, options: &LabOptions) -> Result<(), String> {
+        Raft.check_request(options)
     }
     fn bounds(&self) -> Vec<Bound> {
         vec![
