@@ -15,6 +15,9 @@ use crate::value::{self, Value};
 /// The size up to which a message is encoded when it is sent. It bounds the time that sending takes.
 const EAGER_MAX: usize = 4 << 20;
 
+/// The size of the largest message in the model. Copying and comparing a larger one takes so long that its handler would seem to hang.
+const MESSAGE_MAX: usize = 64 << 20;
+
 /// A message, timer or durable value of some lab, behind one type.
 ///
 /// Cheap to clone. Two payloads are equal if their types and canonical bytes are equal. The `PartialEq` of the value's
@@ -26,6 +29,8 @@ pub struct Payload(Arc<dyn AnyPayload>);
 trait AnyPayload: Send + Sync {
     fn encoded(&self) -> Result<&[u8], EncodeError>;
     fn is_encoded(&self) -> bool;
+    /// Encodes the value unless it has more than `max` bytes, and returns whether it fits.
+    fn encode_within(&self, max: usize) -> Result<bool, EncodeError>;
     fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError>;
     fn encode_durable(&self, encoder: &mut DurableEncoder) -> Result<Vec<DurablePiece>, EncodeError>;
     fn like(&self, bytes: &[u8]) -> Result<Payload, DecodeError>;
@@ -69,6 +74,14 @@ impl<T: Data> AnyPayload for Typed<T> {
     }
     fn is_encoded(&self) -> bool {
         self.bytes.get().is_some()
+    }
+    fn encode_within(&self, max: usize) -> Result<bool, EncodeError> {
+        if let Some(bytes) = self.bytes.get() {
+            return Ok(bytes.len() <= max);
+        }
+        let Some(bytes) = self.encode_chunks(max, &mut |_| false)? else { return Ok(false) };
+        self.bytes.get_or_init(|| bytes.into_boxed_slice());
+        Ok(true)
     }
     fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
         encoding::encode_chunks(&self.value, size, sink)
@@ -116,6 +129,9 @@ impl AnyPayload for Encoded {
     }
     fn is_encoded(&self) -> bool {
         true
+    }
+    fn encode_within(&self, max: usize) -> Result<bool, EncodeError> {
+        Ok(self.0.len() <= max)
     }
     fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
         let mut chunks = self.0.chunks(size);
@@ -182,6 +198,18 @@ impl Payload {
             Some(bytes) => Self::typed(bytes.into_boxed_slice(), value),
             None => Self::late(value),
         })
+    }
+
+    /// Encodes a message that a handler sends in the model.
+    ///
+    /// # Panics
+    ///
+    /// Panics with a [refusal](guard::OVERSIZED) when it has more than [`MESSAGE_MAX`] bytes.
+    pub(crate) fn encode_message(&self) -> Result<(), EncodeError> {
+        if !self.0.encode_within(MESSAGE_MAX)? {
+            guard::resume(guard::Panic { text: guard::OVERSIZED.to_owned() });
+        }
+        Ok(())
     }
 
     fn typed<T: Data>(bytes: Box<[u8]>, value: T) -> Self {

@@ -13,6 +13,10 @@ pub struct Panic {
     pub text: String,
 }
 
+/// The text of the panic that refuses a message for its size. It begins with [`UNSUPPORTED`].
+#[doc(hidden)]
+pub const OVERSIZED: &str = "the checker cannot run this code: it sends a message of more than 64 MiB";
+
 /// The beginning of the text of a panic that is a limit of the checker, and no bug. A search is then refused.
 pub const UNSUPPORTED: &str = "the checker cannot run this code: ";
 

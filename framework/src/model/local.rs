@@ -322,9 +322,8 @@ impl Local {
                     if crashes_at(CrashPoint::Send(applied.sent.len()), &mut applied) {
                         return Ok(applied);
                     }
-                    if to == address {
-                        message.encoded()?;
-                    } else {
+                    message.encode_message()?;
+                    if to != address {
                         message = message.through_bytes()?;
                     }
                     applied.sent.push((to, message));

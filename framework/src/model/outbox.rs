@@ -31,9 +31,11 @@ impl<R: Ord, M: Ord> Outbox<R, M> {
     /// Returns the distinct messages that can arrive next.
     pub fn deliverable(&self, links: Links) -> impl Iterator<Item = &(R, M)> {
         self.0.chunk_by(|a, b| a.0 == b.0).flat_map(move |link| {
+            // An unordered link is sorted, so equal messages are neighbors.
+            let earlier = move |at: usize| if links.keep_order() { 0..at } else { at.saturating_sub(1)..at };
             (0..link.len())
                 .take_while(move |at| links.may_arrive(*at))
-                .filter(|at| !link[..*at].contains(&link[*at]))
+                .filter(move |at| !link[earlier(*at)].contains(&link[*at]))
                 .map(|at| &link[at])
         })
     }

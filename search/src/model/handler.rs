@@ -47,7 +47,7 @@ impl Effect {
             (Self::Unsound(_), _) | (Self::None, Self::None) | (Self::Panicked(_), Self::Panicked(_)) => true,
             (_, Self::Unsound(_)) => return again,
             (Self::Change { local: a, sent: sent_a, .. }, Self::Change { local: b, sent: sent_b, .. }) => {
-                bytes(a) == bytes(b) && sent_a == sent_b
+                bytes(a) == bytes(b) && are_same_sends(sent_a, sent_b)
             }
             _ => false,
         };
@@ -123,8 +123,8 @@ impl Subject {
         outcome.map_or_else(|panic| Ok(Err(panic)), |ended| ended.map(Ok))
     }
 
-    /// Tries every event on the node. Calls `before` with the number of each event just before its handler runs, and
-    /// notes the handler. Preparing the node is noted as part of the first handler.
+    /// Tries every event on the node. Asks `begins` with the number of each event just before its handler runs, and leaves
+    /// the rest out if that refuses. It notes each handler. Preparing the node is noted as part of the first handler.
     ///
     /// Every handler runs twice, the second time on a copy rebuilt from the node's bytes: a field that serde skips, the
     /// order of a hash map, a shared or static variable, a clock or a random number shows as a difference.
@@ -132,7 +132,7 @@ impl Subject {
         &self,
         events: &[Event],
         supervision: &Supervision,
-        before: impl Fn(usize),
+        begins: impl Fn(usize) -> bool,
     ) -> Vec<Effect> {
         let digest =
             if supervision.journal.is_some() { digest::of_local(self.address, &self.bytes) } else { 0 };
@@ -152,8 +152,8 @@ impl Subject {
         let mut effects: Vec<Effect> = events
             .iter()
             .enumerate()
+            .take_while(|(i, _)| begins(*i))
             .map(|(i, event)| {
-                before(i);
                 if let Some(noted) = noted.as_ref().filter(|_| i > 0) {
                     let (text, digest) = named(i);
                     noted.next(Activity::Handler, &self.address, &text, digest);
@@ -250,7 +250,7 @@ impl Subject {
     ) -> Result<Effect, String> {
         match outcomes.into() {
             (Ok(()), Ok(())) => {
-                if first.bytes != second.bytes || first.sent != second.sent {
+                if first.bytes != second.bytes || !are_same_sends(&first.sent, &second.sent) {
                     return Err(difference(first, second));
                 }
                 Ok(self.change(first))
@@ -337,6 +337,17 @@ impl Subject {
             )
         })
     }
+}
+
+/// Compares the messages of two runs. Large ones are compared by their bytes alone: printing them to find skipped fields would count
+/// as the handler's time.
+fn are_same_sends(first: &[(Address, Payload)], second: &[(Address, Payload)]) -> bool {
+    const PRINTED_MAX: usize = 1 << 20;
+    let is_same = |((to, message), (again_to, again)): (&(Address, Payload), &(Address, Payload))| {
+        let is_large = message.bytes().len() > PRINTED_MAX;
+        to == again_to && if is_large { message.bytes() == again.bytes() } else { message == again }
+    };
+    first.len() == second.len() && first.iter().zip(second).all(is_same)
 }
 
 /// Formats a node and its messages as reports do. Reports catch panics themselves; this finds failures that cannot be

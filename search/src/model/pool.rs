@@ -1,7 +1,7 @@
 //! The threads of a search, and the watchdog that notices when a handler on one of them does not return.
 
 use std::cell::Cell;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -169,6 +169,17 @@ impl Pool {
         trials: Vec<Trial>,
         handler_time: Duration,
     ) -> Result<Vec<Vec<Effect>>, Hung> {
+        let effects = self.try_all_unless(trials, handler_time, &|| false)?;
+        Ok(effects.expect("nothing stops the trials"))
+    }
+
+    /// The same, but it asks `must_stop` now and then. Returns `None` if handlers were left out for that reason.
+    pub(crate) fn try_all_unless(
+        &mut self,
+        trials: Vec<Trial>,
+        handler_time: Duration,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Result<Option<Vec<Vec<Effect>>>, Hung> {
         let trials: Arc<[Trial]> = trials.into();
         let all_calls: usize = trials.iter().map(|trial| trial.events.len()).sum();
         let calls_per_task = CALLS_PER_TASK.max(all_calls / (self.count * TASKS_PER_THREAD));
@@ -184,18 +195,25 @@ impl Pool {
             }
             calls += trial.events.len();
         }
+
         let supervision = self.supervision;
+        let is_stopped = Arc::new(AtomicBool::new(false));
         let tasks = tasks.into_iter().map(|task| {
             let trials = Arc::clone(&trials);
+            let is_stopped = Arc::clone(&is_stopped);
             move |running: &Running| -> Vec<Vec<Effect>> {
-                task.map(|t| try_trial(&trials[t], t, supervision, running)).collect()
+                task.map(|t| try_trial(&trials[t], t, supervision, running, &is_stopped)).collect()
             }
         });
-        let effects = self.watch(tasks.collect(), handler_time, |_| {}).map_err(|hung| {
+        let look = |_| _ = is_stopped.fetch_or(must_stop(), Ordering::Relaxed);
+        let effects = self.watch(tasks.collect(), handler_time, look).map_err(|hung| {
             let half = |number: u64| usize::try_from(number & 0xffff_ffff).expect("it was a usize");
             Hung { trial: half(hung.running >> 32) - 1, event: half(hung.running) }
         })?;
-        Ok(effects.into_iter().flatten().collect())
+
+        let effects = Vec::from_iter(effects.into_iter().flatten());
+        let calls: usize = effects.iter().map(Vec::len).sum();
+        Ok((calls == all_calls).then_some(effects))
     }
 
     /// Runs tasks on the pool and returns their results in order. The caller waits without being on the pool, and calls
@@ -286,10 +304,22 @@ fn spin() {
     std::thread::yield_now();
 }
 
-/// Tries the events of a trial, which has number `t`.
-fn try_trial(trial: &Trial, t: usize, supervision: &Supervision, running: &Running) -> Vec<Effect> {
-    let at = |event: usize| running.store(((t as u64 + 1) << 32) | event as u64, Ordering::Relaxed);
-    at(0);
+/// Tries the events of a trial, which has number `t`, until it is stopped.
+fn try_trial(
+    trial: &Trial,
+    t: usize,
+    supervision: &Supervision,
+    running: &Running,
+    is_stopped: &AtomicBool,
+) -> Vec<Effect> {
+    let at = |event: usize| {
+        running.store(((t as u64 + 1) << 32) | event as u64, Ordering::Relaxed);
+        !is_stopped.load(Ordering::Relaxed)
+    };
+    if !at(0) {
+        return Vec::new();
+    }
+
     // Handlers are guarded one by one; this catches a `Debug` or a `Drop` that panics.
     guard::catch(|| trial.subject.try_all(&trial.events, supervision, at)).unwrap_or_else(|panic| {
         let problem = format!("its Debug, Clone or Drop panicked: {}", panic.text);
@@ -302,5 +332,55 @@ impl Drop for Pool {
         if let Some(threads) = self.threads.take() {
             IDLE.lock().unwrap_or_else(PoisonError::into_inner).entry(self.count).or_default().push(threads);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::{Envelope, Payload};
+    use framework::{Address, Context, Node};
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+
+    static LOOKS_SO_FAR: AtomicUsize = AtomicUsize::new(0);
+
+    /// Its handler returns once the pool has acted on its first look.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Slow;
+
+    impl Node for Slow {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+            while LOOKS_SO_FAR.load(Ordering::SeqCst) < 2 {
+                std::thread::yield_now();
+            }
+        }
+
+        fn on_timer(&mut self, (): (), _: &mut Context<(), ()>) {}
+    }
+
+    #[test]
+    fn a_stop_leaves_out_the_remaining_handlers_of_a_node() {
+        let address = Address::server(1);
+        let local = Local::new(Box::new(Slow));
+        let subject = Subject {
+            address,
+            bytes: local.encode().unwrap().into(),
+            local: Arc::new(local),
+            crash_points: framework::model::CrashPoints::All,
+        };
+        let event =
+            Event::Deliver(Envelope { from: address, to: address, message: Payload::new(()).unwrap() });
+        let trial = Trial { subject, events: vec![event; 2] };
+
+        let must_stop = || {
+            LOOKS_SO_FAR.fetch_add(1, Ordering::SeqCst);
+            true
+        };
+        let mut pool = Pool::take(1, Supervision::none());
+        assert!(matches!(pool.try_all_unless(vec![trial], Duration::from_secs(60), &must_stop), Ok(None)));
     }
 }

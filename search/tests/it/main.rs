@@ -16,6 +16,7 @@ mod histories;
 mod keep_going;
 mod limits;
 mod links;
+mod long_rounds;
 mod lookahead;
 mod memory;
 mod monitors;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use framework::order;
-use framework::testing::guard::{UNREPEATABLE, UNSUPPORTED};
+use framework::testing::guard::{OVERSIZED, UNREPEATABLE, UNSUPPORTED};
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
 use tracefile::numbers::{bytes, counted};
@@ -49,7 +49,7 @@ pub(crate) enum FaultKind {
     Panicked,
     /// It has more crash points than there are event numbers, or sets a timer that the search [cannot take](zone::refusal).
     Refused,
-    /// Its messages would overrun the memory.
+    /// Its messages are too large.
     Oversized,
 }
 
@@ -94,17 +94,28 @@ impl Space {
     /// and without repetitions. Returns the steps that fail, in order; from now on they count as steps that change
     /// nothing. If a handler does not return or is known to end the process, the other steps stay unknown.
     pub(crate) fn resolve(&mut self, misses: &[Miss], pool: &mut Pool, handler_time: Duration) -> Vec<Fault> {
+        self.resolve_unless(misses, pool, handler_time, &|| false).expect("nothing stops the handlers")
+    }
+
+    /// The same, but it asks `must_stop` now and then while handlers run. If it stops, it returns `None`, and all steps stay unknown.
+    pub(crate) fn resolve_unless(
+        &mut self,
+        misses: &[Miss],
+        pool: &mut Pool,
+        handler_time: Duration,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Option<Vec<Fault>> {
         assert!(misses.is_sorted_by(|a, b| a < b));
         self.memo_misses += misses.len() as u64;
-        let worked_out = match self.run_handlers(misses, pool, handler_time) {
-            Ok(worked_out) => worked_out,
-            Err(fault) => return vec![fault],
+        let worked_out = match self.run_handlers(misses, pool, handler_time, must_stop) {
+            Ok(worked_out) => worked_out?,
+            Err(fault) => return Some(vec![fault]),
         };
         self.prove_symmetry(&worked_out, pool, handler_time);
         self.widen();
         let faults = self.enter(misses, &worked_out, pool);
         self.remember(worked_out);
-        faults
+        Some(faults)
     }
 
     /// Returns whether an event is known to change nothing at a local, whatever was sent before.
@@ -133,14 +144,16 @@ impl Space {
         }
     }
 
-    /// Runs the handlers whose outcome is not known for the local of any component. Returns their effects, sorted.
+    /// Runs the handlers whose outcome is not known for the local of any component. Returns their effects, sorted, unless it
+    /// is stopped.
     /// Returns an error for a handler that does not return, or for the first that is known to end the process.
     fn run_handlers(
         &mut self,
         misses: &[Miss],
         pool: &mut Pool,
         handler_time: Duration,
-    ) -> Result<Vec<WorkedOut>, Fault> {
+        must_stop: &dyn Fn() -> bool,
+    ) -> Result<Option<Vec<WorkedOut>>, Fault> {
         let unknown_call = |miss: &Miss| {
             let i = miss.node as usize;
             let local = self.local_of(i, miss.component);
@@ -153,42 +166,47 @@ impl Space {
         wanted.sort_unstable();
         wanted.dedup();
         let mut worked_out = self.avoid_fatal(&mut wanted, misses, pool.supervision())?;
-        let tried = self.try_events(&wanted, pool, handler_time).map_err(|(node, local, event)| {
-            let same = |miss: &&Miss| {
-                miss.node == node
-                    && miss.event == event
-                    && self.local_of(node as usize, miss.component) == local
-            };
-            let miss = *misses.iter().find(same).expect("handlers run for misses only");
-            let local = &self.nodes[node as usize].locals[local as usize].local;
-            Fault { miss, kind: FaultKind::Hung, problem: not_returned(handler_time, Some(local)) }
-        })?;
+        let tried =
+            self.try_events(&wanted, pool, handler_time, must_stop).map_err(|(node, local, event)| {
+                let same = |miss: &&Miss| {
+                    miss.node == node
+                        && miss.event == event
+                        && self.local_of(node as usize, miss.component) == local
+                };
+                let miss = *misses.iter().find(same).expect("handlers run for misses only");
+                let local = &self.nodes[node as usize].locals[local as usize].local;
+                Fault { miss, kind: FaultKind::Hung, problem: not_returned(handler_time, Some(local)) }
+            })?;
+        let Some(tried) = tried else { return Ok(None) };
         worked_out.extend(tried);
         // The handlers that were passed over come before the others.
         order::sort_by_key(&mut worked_out, |(node, local, event, _)| (*node, *local, *event));
-        Ok(worked_out)
+        Ok(Some(worked_out))
     }
 
     /// Runs the handlers of events on locals, which must be sorted, and interns their effects. Returns an error for a handler that does
-    /// not return.
+    /// not return, and `None` if it is stopped.
     pub(super) fn try_events(
         &mut self,
         wanted: &[(u32, LocalId, EventId)],
         pool: &mut Pool,
         handler_time: Duration,
-    ) -> Result<Vec<WorkedOut>, (u32, LocalId, EventId)> {
+        must_stop: &dyn Fn() -> bool,
+    ) -> Result<Option<Vec<WorkedOut>>, Call> {
         if wanted.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Some(Vec::new()));
         }
         self.handler_calls += wanted.len() as u64;
         let groups: Vec<&[(u32, LocalId, EventId)]> =
             wanted.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).collect();
-        let mut effects = self.run_trials(&groups, pool, handler_time)?;
+        let Some(mut effects) = self.run_trials(&groups, pool, handler_time, must_stop)? else {
+            return Ok(None);
+        };
         let sampled = self.sample(&groups, &effects);
         let repeated: Vec<_> =
             sampled.iter().map(|(group, place)| [groups[*group][*place]; REPEATS - 1]).collect();
-        let again =
-            self.run_trials(&Vec::from_iter(repeated.iter().map(|calls| &calls[..])), pool, handler_time)?;
+        let repeated = Vec::from_iter(repeated.iter().map(|calls| &calls[..]));
+        let Some(again) = self.run_trials(&repeated, pool, handler_time, must_stop)? else { return Ok(None) };
         for ((group, place), again) in sampled.into_iter().zip(again) {
             let effect = &mut effects[group][place];
             *effect = again.into_iter().fold(std::mem::replace(effect, Effect::None), Effect::and);
@@ -273,7 +291,7 @@ impl Space {
                 worked_out.push((node, local, *event, transition));
             }
         }
-        Ok(worked_out)
+        Ok(Some(worked_out))
     }
 
     /// Records that an event changes nothing at a local, and returns that effect.
@@ -294,9 +312,10 @@ impl Space {
         groups: &[&[Call]],
         pool: &mut Pool,
         handler_time: Duration,
-    ) -> Result<Vec<Vec<Effect>>, Call> {
+        must_stop: &dyn Fn() -> bool,
+    ) -> Result<Option<Vec<Vec<Effect>>>, Call> {
         if groups.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Some(Vec::new()));
         }
         let trial = |group: &&[Call]| {
             let (node, local, _) = group[0];
@@ -310,7 +329,7 @@ impl Space {
             };
             Trial { subject, events: group.iter().map(|(_, _, event)| self.event(i, *event)).collect() }
         };
-        pool.try_all(groups.iter().map(trial).collect(), handler_time)
+        pool.try_all_unless(groups.iter().map(trial).collect(), handler_time, must_stop)
             .map_err(|hung| groups[hung.trial][hung.event])
     }
 
@@ -456,13 +475,23 @@ impl Space {
 }
 
 fn size_of_sends(effect: &Effect) -> u64 {
-    let Effect::Change { sent, .. } = effect else { return 0 };
-    sent.iter().map(|(_, message)| MESSAGE_BYTES + message.bytes().len() as u64).sum()
+    match effect {
+        Effect::Change { sent, .. } => {
+            sent.iter().map(|(_, message)| MESSAGE_BYTES + message.bytes().len() as u64).sum()
+        }
+        Effect::Panicked(problem) if problem == OVERSIZED => u64::MAX,
+        _ => 0,
+    }
 }
 
-/// Describes the messages of a step if they would overrun the memory of the process before the search could look at its limit.
+/// Describes the messages of a step if one is too large, or if they would overrun the memory of the process before the search could
+/// look at its limit.
 fn oversized(effect: &Effect) -> Option<String> {
-    let Effect::Change { sent, .. } = effect else { return None };
+    let sent = match effect {
+        Effect::Change { sent, .. } => sent,
+        Effect::Panicked(problem) if problem == OVERSIZED => return Some(problem.clone()),
+        _ => return None,
+    };
     let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
     let available = supervisor::limit_of_process();
 

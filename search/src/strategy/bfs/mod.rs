@@ -34,6 +34,7 @@ use crate::storage::failure::{Fallible, IN_MEMORY};
 use crate::storage::peers::Peers;
 use crate::storage::visited::{LevelPart, SHARDS, Shard, StateIndex, mix};
 use crate::strategy::checkpoint::Files;
+use crate::strategy::engine::limits::Limits;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
 use crate::strategy::properties::{Changed, Finding, Role};
 use crate::strategy::work::{NODES_PER_STEP, PERSISTENT_STEP, PLAIN_STEP, QUEUE_STEP, Work};
@@ -366,8 +367,9 @@ impl<'s> Bfs<'s> {
         }
         let outputs = &mut outputs[..blocks.len()];
         let mut round = Round { small: size < SMALL, ..Round::default() };
-        self.expander().expand(&at.frontier, blocks, outputs, round.small)?;
-        round.ending = self.complete(outputs, at.depth, &mut round)?;
+        let limits = self.engine.limits();
+        self.expander().expand(&at.frontier, blocks, outputs, round.small, &limits)?;
+        round.ending = self.complete(outputs, at.depth, &mut round, &limits)?;
         if round.ending.is_none() {
             let reached = outputs.iter_mut().map(|output| &mut output.reached).collect();
             self.storage.insert(&self.engine, reached, round.small)?;
@@ -386,8 +388,9 @@ impl<'s> Bfs<'s> {
         outputs: &mut [Output],
         depth: u32,
         round: &mut Round,
+        limits: &Limits,
     ) -> Fallible<Option<Ending>> {
-        if let Some(ending) = self.resolve(outputs, depth, round.small, &mut round.findings)? {
+        if let Some(ending) = self.resolve(outputs, depth, round.small, &mut round.findings, limits)? {
             return Ok(Some(ending));
         }
         if let Some(ending) = self.note_stuck(outputs, &mut round.findings)? {

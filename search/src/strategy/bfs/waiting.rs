@@ -9,7 +9,12 @@ use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss};
 use crate::storage::visited::StateIndex;
-use crate::strategy::engine::{Ending, Found, Path};
+use crate::strategy::engine::limits::Limits;
+use crate::strategy::engine::{Ending, Found};
+
+/// The work on outboxes and monitors after which the budgets are looked at again. Each message in flight adds one to that of a step.
+const WORK_MAX: usize = 1 << 16;
+const WORK_OF_STEP: usize = 16;
 
 impl Bfs<'_> {
     /// Works out the steps that wait for it, and takes them.
@@ -19,8 +24,12 @@ impl Bfs<'_> {
         depth: u32,
         small: bool,
         findings: &mut LevelFindings,
+        limits: &Limits,
     ) -> Fallible<Option<Ending>> {
-        let waits = |output: &Output| !(output.waiting.is_empty() && output.observing.is_empty());
+        if let Some(ending) = self.given_up(limits, depth)? {
+            return Ok(Some(ending));
+        }
+        let waits = |output: &Output| output.unfinished() > 0;
         if !self.storage.peers.all(outputs.iter().any(waits))?.contains(&true) {
             return Ok(None);
         }
@@ -30,7 +39,7 @@ impl Bfs<'_> {
             let new = outputs.iter().zip(&worked_out).flat_map(|(output, from)| &output.waiting[*from..]);
             let misses = new.map(|waiting| waiting.miss).collect();
             let layers = self.engine.space.layers;
-            let spent = self.work_out(misses, &mut faults)?;
+            let spent = self.work_out(misses, &mut faults, limits)?;
             if spent.is_some()
                 || layers == self.engine.space.layers
                 || faults.iter().any(|fault| fault.kind.ends_at_once())
@@ -67,16 +76,28 @@ impl Bfs<'_> {
         if let Some(verdict) = spent {
             return Ok(Some(Ending::Verdict(verdict, Some(depth))));
         }
-        if let Some((predicate, panic, at)) = self.observe(outputs)? {
-            return Ok(Some(Ending::Found(Found::PredicatePanic { predicate, panic, at })));
+        if let Some(ending) = self.observe(outputs, depth, limits)? {
+            return Ok(Some(ending));
         }
-        self.engine.pool.map(small, outputs, |output| self.expander().take_waiting(output));
-        Ok(None)
+
+        self.engine.pool.map(small, outputs, |output| {
+            limits.look_after(output.unfinished());
+            if !limits.is_reached() {
+                self.expander().take_waiting(output);
+            }
+        });
+        self.given_up(limits, depth)
     }
 
-    /// Computes the outboxes, zones and monitors after the steps that wait for it. Returns the monitor that cannot judge one, with the
-    /// reason and the way to that step.
-    fn observe(&mut self, outputs: &[Output]) -> Fallible<Option<(String, String, Path)>> {
+    /// Returns the end of the search if any process has left work of this round undone because of a limit.
+    fn given_up(&self, limits: &Limits, depth: u32) -> Fallible<Option<Ending>> {
+        let spent = self.storage.peers.first_spent(limits.verdict())?;
+        Ok(spent.map(|verdict| Ending::Verdict(verdict, Some(depth))))
+    }
+
+    /// Computes the outboxes, zones and monitors after the steps that wait for it. The search ends if a monitor cannot judge
+    /// one, or a budget is spent.
+    fn observe(&mut self, outputs: &[Output], depth: u32, limits: &Limits) -> Fallible<Option<Ending>> {
         let space = &self.engine.space;
         if self.engine.settings.monitors.is_empty() && !space.links.consume() && !space.is_timed() {
             return Ok(None);
@@ -84,6 +105,10 @@ impl Bfs<'_> {
         let mut after = Vec::new();
         let mut steps: Vec<(usize, StateIndex, Vec<ComponentId>, Miss, ComponentId)> = Vec::new();
         for (block, output) in outputs.iter().enumerate() {
+            limits.look_after(output.unfinished());
+            if limits.is_reached() {
+                break;
+            }
             for Waiting { state, miss } in output.waiting.iter().chain(&output.observing) {
                 let node = miss.node as usize;
                 let components = &space.nodes[node].components;
@@ -97,22 +122,48 @@ impl Bfs<'_> {
                 }
             }
         }
+        if let Some(ending) = self.given_up(limits, depth)? {
+            return Ok(Some(ending));
+        }
+
         let mut steps = self.storage.peers.concat(steps)?;
         order::sort_by_key(&mut steps, |(block, ..)| *block);
+        let mut work = 0;
         for (_, state, ids, miss, successor) in steps {
             let node = miss.node as usize;
             let shown = self.engine.learn_step(&ids, node, miss.event, successor);
-            if let Err((monitor, reason)) = shown {
+            if let Err((predicate, panic)) = shown {
                 let (start, mut path) = self.path(state)?;
                 path.push((node, miss.event));
-                return Ok(Some((monitor, reason, (start, path))));
+                return Ok(Some(Ending::Found(Found::PredicatePanic {
+                    predicate,
+                    panic,
+                    at: (start, path),
+                })));
+            }
+
+            let space = &self.engine.space;
+            work += WORK_OF_STEP;
+            if space.links.consume() {
+                work += (0..space.len()).map(|sender| space.in_flight(&ids, sender).len()).sum::<usize>();
+            }
+            if work >= WORK_MAX {
+                work = 0;
+                if let Some(verdict) = self.storage.budget_spent_in_round(&self.engine)? {
+                    return Ok(Some(Ending::Verdict(verdict, Some(depth))));
+                }
             }
         }
         Ok(None)
     }
 
     /// Works out steps. Returns the verdict if a budget is spent on the way.
-    fn work_out(&mut self, misses: Vec<Miss>, faults: &mut Vec<Fault>) -> Fallible<Option<Verdict>> {
+    fn work_out(
+        &mut self,
+        misses: Vec<Miss>,
+        faults: &mut Vec<Fault>,
+        limits: &Limits,
+    ) -> Fallible<Option<Verdict>> {
         // A state has its steps at one component in order, so the components are sorted first.
         let component = |miss: &Miss| (miss.node, miss.component);
         let is_same = |a: &Miss, b: &Miss| component(a) == component(b);
@@ -126,7 +177,10 @@ impl Bfs<'_> {
         misses.dedup();
         let mut rest = &misses[..];
         while let Some(some) = self.engine.next_batch(&mut rest) {
-            faults.extend(self.engine.resolve(some, self.storage.peers)?);
+            match self.engine.resolve_within(some, self.storage.peers, limits)? {
+                Ok(found) => faults.extend(found),
+                Err(verdict) => return Ok(Some(verdict)),
+            }
             if faults.iter().any(|fault| fault.kind == FaultKind::Hung) {
                 break;
             }

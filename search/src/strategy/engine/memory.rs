@@ -24,6 +24,31 @@ struct Baseline {
     number: u64,
 }
 
+impl Baseline {
+    /// Returns the resident size, unless it says nothing because another search has run in the process meanwhile. A program that
+    /// was small before the search counts as a whole.
+    fn used(self, limit: u64) -> Option<u64> {
+        let is_alone = BEGUN.load(Ordering::SeqCst) == self.number + 1;
+        let before = self.resident.filter(|_| limit >= MEASURED_MIN && is_alone)?;
+        Some(supervisor::resident()?.saturating_sub(before.saturating_sub(limit / 8)))
+    }
+}
+
+/// A resident size that the process must stay below.
+#[derive(Clone, Copy)]
+pub(super) struct Ceiling {
+    baseline: Baseline,
+    /// The limit of the search.
+    limit: u64,
+    resident: u64,
+}
+
+impl Ceiling {
+    pub(super) fn is_reached(self) -> bool {
+        self.baseline.used(self.limit).is_some_and(|used| used >= self.resident)
+    }
+}
+
 /// Searches on one thread that share a limit. The allocator keeps what one of them frees, so they are measured from one baseline.
 pub(crate) struct Scope {
     baseline: Baseline,
@@ -77,13 +102,14 @@ impl Gauge {
         gauge
     }
 
-    /// Returns the resident size, unless it says nothing because another search has run in the process meanwhile. A program that
-    /// was small before the search counts as a whole.
     fn used(&self) -> Option<u64> {
-        let Baseline { resident, number } = self.scope.baseline;
-        let before =
-            resident.filter(|_| self.limit >= MEASURED_MIN && BEGUN.load(Ordering::SeqCst) == number + 1)?;
-        Some(supervisor::resident()?.saturating_sub(before.saturating_sub(self.limit / 8)))
+        self.scope.baseline.used(self.limit)
+    }
+
+    /// Returns the size at which a round must be given up. An earlier search may have left the process above the limit.
+    pub(super) fn ceiling(&self) -> Ceiling {
+        let resident = self.limit.saturating_add(self.limit / 16).max(self.alarm.load(Ordering::Relaxed));
+        Ceiling { baseline: self.scope.baseline, limit: self.limit, resident }
     }
 
     /// Returns whether a search that counts `bytes` must stop, or spill if it `spills`.

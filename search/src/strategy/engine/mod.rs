@@ -1,6 +1,7 @@
 //! The parts that all strategies share: the tables, the threads, the limits, and the final report.
 
 pub(crate) mod actions;
+pub(crate) mod limits;
 pub(crate) mod memory;
 pub(crate) mod overtime;
 pub(crate) mod tally;
@@ -26,6 +27,7 @@ use crate::storage::peers::{Lost, Peers};
 use crate::storage::space::varied::most_varied;
 use crate::storage::space::{ComponentId, EventId, Fault, FaultKind, Miss, Space, SpaceError};
 use crate::storage::visited::Shard;
+use crate::strategy::engine::limits::Limits;
 use crate::strategy::engine::memory::{Gauge, MEASURED_MIN};
 use crate::strategy::engine::tally::Tally;
 use crate::strategy::properties::Properties;
@@ -194,7 +196,24 @@ impl<'s> Engine<'s> {
 
     /// Computes steps, as [`Space::resolve`]. All processes compute the same ones, and must get the same results.
     pub(crate) fn resolve(&mut self, misses: &[Miss], peers: &Peers) -> Result<Vec<Fault>, Lost> {
-        let found = self.space.resolve(misses, &mut self.pool, self.settings.handler_time);
+        let resolved = self.resolve_within(misses, peers, &Limits::default())?;
+        Ok(resolved.expect("there are no limits to reach"))
+    }
+
+    /// The same, unless a limit is reached first in any process. Then the search must end with that verdict.
+    pub(crate) fn resolve_within(
+        &mut self,
+        misses: &[Miss],
+        peers: &Peers,
+        limits: &Limits,
+    ) -> Result<Result<Vec<Fault>, Verdict>, Lost> {
+        let handler_time = self.settings.handler_time;
+        let found = self.space.resolve_unless(misses, &mut self.pool, handler_time, &|| limits.look());
+        if let Some(verdict) = peers.first_spent(limits.verdict().filter(|_| found.is_none()))? {
+            return Ok(Err(verdict));
+        }
+        let found = found.expect("only a limit leaves handlers out");
+
         if let Some(learned) = &mut self.learned {
             learned.push(Learned::Steps(misses.to_vec()));
         }
@@ -203,8 +222,8 @@ impl<'s> Engine<'s> {
         let digest = if peers.is_alone() { 0 } else { self.space.digest_of_new(&mut self.compared) };
         let (hung, digests): (Vec<_>, Vec<_>) = peers.all((hung, digest))?.into_iter().unzip();
         match hung.into_iter().flatten().next() {
-            Some(hung) => Ok(vec![hung]),
-            None => peers.compare(&digests).map(|()| found),
+            Some(hung) => Ok(Ok(vec![hung])),
+            None => peers.compare(&digests).map(|()| Ok(found)),
         }
     }
 
@@ -267,6 +286,19 @@ impl<'s> Engine<'s> {
     /// round if it is only canceled or out of time.
     pub(crate) fn budget_spent_in_round(&self, shards: &[Shard], on_disk: bool) -> Option<Verdict> {
         self.spent(shards, on_disk, self.learned.is_some())
+    }
+
+    /// Returns the limits that hold [within a round](Self::budget_spent_in_round), for the threads that work on it.
+    pub(crate) fn limits(&self) -> Limits {
+        let finishes_round = self.learned.is_some();
+        let grace = if finishes_round { GRACE } else { Duration::ZERO };
+        let left = |max: Duration| max.saturating_add(grace).saturating_sub(overtime::charged(self.begun));
+        Limits {
+            cancel: (!finishes_round).then(|| self.settings.cancel.clone()),
+            deadline: self.settings.max_time.and_then(|max| Instant::now().checked_add(left(max))),
+            memory: Some(self.memory.ceiling()),
+            ..Limits::default()
+        }
     }
 
     fn spent(&self, shards: &[Shard], on_disk: bool, finishes_round: bool) -> Option<Verdict> {

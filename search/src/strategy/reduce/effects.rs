@@ -380,7 +380,8 @@ impl Effects {
         misses.sort_unstable();
         let mut rest = &misses[..];
         while let Some(some) = engine.next_batch(&mut rest) {
-            for fault in engine.resolve(some, peers)? {
+            let limits = engine.limits();
+            for fault in engine.resolve_within(some, peers, &limits)?? {
                 if fault.kind.ends_at_once() {
                     return Ok(Some(fault));
                 }

@@ -672,15 +672,16 @@ impl Space {
                 .collect();
             wanted.sort_unstable();
             wanted.dedup();
-            let of_images = space.try_events(&wanted, pool, handler_time).map_err(|(node, _, event)| {
-                let (node, event) = (node as usize, space.event(node as usize, event));
-                format!(
-                    "{} of {} does not return, and does at another server",
-                    event.handler(),
-                    space.addresses[node]
-                )
-            })?;
-            for (node, local, event, transition) in of_images {
+            let of_images =
+                space.try_events(&wanted, pool, handler_time, &|| false).map_err(|(node, _, event)| {
+                    let (node, event) = (node as usize, space.event(node as usize, event));
+                    format!(
+                        "{} of {} does not return, and does at another server",
+                        event.handler(),
+                        space.addresses[node]
+                    )
+                })?;
+            for (node, local, event, transition) in of_images.expect("nothing stops the handlers") {
                 if let Some(transition) = transition {
                     space.nodes[node as usize].transitions.insert((local, event), transition);
                 }

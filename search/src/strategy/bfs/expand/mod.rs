@@ -24,6 +24,7 @@ use crate::storage::disk::DiskError;
 use crate::storage::space::{ComponentId, EventId, Miss, Successor};
 use crate::storage::visited::{LevelPart, Moved, SHARDS, StateIndex, candidate, shard_of_hash, state_index};
 use crate::strategy::engine::Engine;
+use crate::strategy::engine::limits::Limits;
 
 /// Expands states of the frontier.
 pub(super) struct Expander<'a> {
@@ -103,6 +104,11 @@ pub(super) struct Output {
 }
 
 impl Output {
+    /// Returns the number of steps that cannot be taken yet.
+    pub(super) fn unfinished(&self) -> usize {
+        self.waiting.len() + self.observing.len()
+    }
+
     pub(super) fn new() -> Self {
         Self {
             reached: [const { Vec::new() }; SHARDS],
@@ -141,20 +147,21 @@ impl Output {
 }
 
 impl Expander<'_> {
-    /// Expands each block into its output.
+    /// Expands each block into its output, until a limit is reached.
     pub(super) fn expand(
         &self,
         frontier: &[LevelPart],
         blocks: &[(usize, Range<u32>)],
         outputs: &mut [Output],
         small: bool,
+        limits: &Limits,
     ) -> Result<(), DiskError> {
         let space = &self.engine.space;
         let tables = if space.coupling.is_none() { masks::tables(space) } else { Vec::new() };
 
         let expand = |(output, (shard, records)): (&mut Output, &(usize, Range<u32>))| {
             output.clear();
-            if !self.storage.peers.has(*shard) {
+            if !self.storage.peers.has(*shard) || limits.is_reached() {
                 return Ok(());
             }
 
@@ -173,6 +180,7 @@ impl Expander<'_> {
                 self.expand_coupled(&block, output);
             }
             self.check_steps(output);
+            limits.look_after(output.generated as usize + output.unfinished());
             Ok(())
         };
         self.engine.pool.try_each(small, outputs.iter_mut().zip(blocks), expand)

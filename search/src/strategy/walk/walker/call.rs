@@ -187,7 +187,7 @@ impl Walker<'_> {
         let subject = self.subject(step.node());
         drop(noted);
         let effect = if supervision.thorough {
-            subject.try_all(std::slice::from_ref(event), supervision, |_| {}).remove(0)
+            subject.try_all(std::slice::from_ref(event), supervision, |_| true).remove(0)
         } else {
             subject.try_alone(event)
         };
