@@ -105,9 +105,9 @@ impl Menu {
                 }
             }
             if world.rules.links.consume() {
-                let receivers =
-                    effects.sent.iter().map(|message| message.node()).filter(|to| *to < world.len());
-                receivers.chain([node]).for_each(|receiver| self.refill(world, receiver));
+                let is_affected =
+                    |other: &usize| *other == node || effects.sent.iter().any(|sent| sent.node() == *other);
+                (0..world.len()).filter(is_affected).for_each(|receiver| self.refill(world, receiver));
             } else {
                 world.messages()[known..].iter().for_each(|message| self.offer(world, *message, true));
             }
