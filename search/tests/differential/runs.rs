@@ -190,7 +190,10 @@ impl Comparison<'_> {
         });
         let run = |query: &Query| {
             let report = query.run(&case.starts[0]).unwrap();
-            self.check_trace(&report);
+            self.check_trace(
+                &report,
+                query.settings.max_depth.is_some() || query.settings.max_states.is_some(),
+            );
             report
         };
         let mut query = self.query();
@@ -280,7 +283,7 @@ impl Comparison<'_> {
     }
 
     /// Checks that a counterexample is a path of the system, and ends as one of the enumerator's does.
-    fn check_trace(&self, report: &Report) {
+    fn check_trace(&self, report: &Report, is_limited: bool) {
         let Self { case, judge, property, goal, losses } = *self;
         let trap = report.can_finish.iter().find_map(|(_, found)| match &found.answer {
             FinishAnswer::Trap(trap) => Some(trap),
@@ -343,7 +346,10 @@ impl Comparison<'_> {
             if round == 0 {
                 rests || is_paused
             } else {
-                moves || steps.iter().any(|step| starves(step, &steps))
+                // A limit may hide that the options which a round passes up change nothing either.
+                moves
+                    || is_limited && case.has(Feature::Choices)
+                    || steps.iter().any(|step| starves(step, &steps))
             }
         };
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");

@@ -173,6 +173,8 @@ fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
     assert_eq!(walks.clone().run().conclusion(), Conclusion::Failed);
 
     let pruned = walks.prune(voted());
-    assert!(pruned.clone().run().left_out().contains(&Omission::Unchecked("voted leads to forgets".to_owned())));
+    assert!(
+        pruned.clone().run().left_out().contains(&Omission::Unchecked("voted leads to forgets".to_owned()))
+    );
     assert_eq!(pruned.strict().run().conclusion(), Conclusion::Vacuous);
 }
