@@ -4,6 +4,7 @@
 
 pub mod dice;
 pub mod disk;
+pub mod faults;
 pub mod processes;
 pub mod results;
 pub mod sample;

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use framework::testing::{Event, Links, Outcome, Predicate, System, View};
+use framework::testing::{Event, Links, Outcome, Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Durable, Node};
 use search::{Faults, Results, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
+use search_tests::faults::tried_faults;
 use search_tests::sample::Doing;
 use serde::{Deserialize, Serialize};
 
@@ -229,7 +230,7 @@ fn enumerate(start: &State, servers: usize, budget: (u16, u16), cap: usize) -> L
         levels.1.push((orbits.len() - before) as u64);
         let mut next = Vec::new();
         for (state, used) in level {
-            let faults = state.fault_events(&Faults::default(), delivery).unwrap();
+            let faults = tried_faults(&state, &Faults::default(), delivery);
             for event in state.events(delivery).into_iter().chain(faults) {
                 let used = match event {
                     Event::Crash { .. } => (used.0 + 1, used.1),
@@ -337,6 +338,13 @@ fn claim(dice: &mut Dice) -> (Predicate, bool) {
     }
 }
 
+/// No step makes the claim false.
+fn stays(claim: Predicate) -> StepPredicate {
+    StepPredicate::new(claim.name().to_owned(), move |step| {
+        (claim.check(step.after).is_ok() || !claim.check(step.before).is_ok()).into()
+    })
+}
+
 #[test]
 fn finds_the_same_as_a_search_without_symmetry() {
     let mut ends: BTreeMap<String, u32> = BTreeMap::new();
@@ -354,6 +362,7 @@ fn finds_the_same_as_a_search_without_symmetry() {
                 0 => settings.goals.push(claim.not()),
                 1 => settings.prunes.push(claim.not()),
                 2 => settings.stuck.get_or_insert_default().push(claim.not()),
+                _ if seed.is_multiple_of(3) => settings.step_invariants.push(stays(claim)),
                 _ => settings.invariants.push(claim),
             }
         }

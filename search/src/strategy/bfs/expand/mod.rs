@@ -295,6 +295,7 @@ impl Expander<'_> {
             output.push_candidate(Head { hash, predecessor: state, node, before: ids[node] }, after);
             let reached = &mut output.reached[shard_of_hash(hash)];
             space.push_image(symmetry, after, representative.permutation, reached);
+            self.note_step(ids, step, hash, output);
             return;
         }
 
