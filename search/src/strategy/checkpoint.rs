@@ -193,8 +193,10 @@ impl Files {
         // Such a search may have continued with impossible objects.
         let has_speculated = files.plan.mode == Mode::Reduced && starts[0].has_views();
         files.last.take_if(|last| has_speculated && last.version < 5);
-        if files.last.is_none() {
-            files.begin_again(files.plan.clone())?;
+        match files.last {
+            None if len == 0 => files.write(None, 0, &())?,
+            None => files.begin_again(files.plan.clone())?,
+            Some(_) => {}
         }
         Ok(files)
     }

@@ -51,8 +51,9 @@ impl Prepared {
     pub fn search_safety(&self) -> Result<(Report, ExitCode), String> {
         let mut query = self.job.complete_query()?;
         query.strategy = Strategy::Auto;
-        // It stands in for a proof, so it has the same faults.
+        // It stands in for a proof, so it has the same faults, and a small system may leave a property idle.
         query.implied_crash = None;
+        query.is_rigorous = false;
         query.guidance = query.guidance.without_healing();
 
         let system = &self.job.setup.scenario.system;
