@@ -216,9 +216,9 @@ impl Script for Hint {
                     ctx.set_timer(Self { hint }, Duration::ZERO..=Duration::from_secs(1));
                 }
             }
-            Input::Recover(saved) => note(log, 10 + saved.unwrap().to::<Self>().unwrap().hint),
+            Input::Recover(Some(saved)) => note(log, 10 + saved.to::<Self>().unwrap().hint),
             Input::Message(Self { hint }) | Input::Timer(Self { hint }) => note(log, hint),
-            Input::Init => {}
+            Input::Init | Input::Recover(None) => {}
         }
     }
 }
@@ -259,8 +259,8 @@ impl Script for Twin {
                 ctx.send(B, Self::Right(7));
             }
             Input::Message(twin) => note(log, side(&twin)),
-            Input::Recover(saved) => note(log, 10 + side(&saved.unwrap().to().unwrap())),
-            Input::Init => {}
+            Input::Recover(Some(saved)) => note(log, 10 + side(&saved.to().unwrap())),
+            Input::Init | Input::Recover(None) => {}
         }
     }
 }
@@ -375,16 +375,19 @@ fn choices_without_effect_hide_no_deadlock() {
 }
 
 #[test]
-fn an_open_choice_loses_no_reliable_message() {
-    for (links, expected) in [(Links::ReliableFifo, "exhausted"), (Links::Fifo, "violated")] {
-        let (mut system, mut settings) =
-            (system::<Toss<false>>(2), Settings::default().crashes(1).restarts(1));
+fn only_a_crash_at_an_open_choice_loses_a_reliable_message() {
+    for (links, crashes, expected) in [
+        (Links::ReliableFifo, 0, "exhausted"),
+        (Links::ReliableFifo, 1, "violated"),
+        (Links::Fifo, 0, "violated"),
+    ] {
+        let mut system = system::<Toss<false>>(2);
         system.set_links(links);
+        let mut settings = Settings::default().crashes(crashes).restarts(crashes);
         settings.faults.node(A, false);
-        assert_eq!(
-            find(&system, settings, |view| log::<Toss<false>>(view, B) == [2]).verdict.word(),
-            expected
-        );
+
+        let results = find(&system, settings, |view| log::<Toss<false>>(view, B) == [2]);
+        assert_eq!(results.verdict.word(), expected, "{links:?}, {crashes}");
     }
 }
 
@@ -444,7 +447,7 @@ fn limits_of_large_systems_are_refusals() {
         search::bfs(&State::initial(&system).unwrap(), &settings.invariant(torn)).verdict.to_string()
     };
     assert!(verdict(250, 15).starts_with("violated invariant; expected: whole"));
-    insta::assert_snapshot!(verdict(250, 16), @"refused: on_timer(Phases) of server1 (Scripted): it calls `persist` 16 times, and a search of 250 nodes can crash it before at most 15 calls");
+    insta::assert_snapshot!(verdict(250, 16), @"refused: on_timer(Phases) of server1 (Scripted): it persists for the 16th time, and a search of 250 nodes cannot crash it that late; spare this node, or use fewer nodes");
     insta::assert_snapshot!(verdict(251, 2), @"refused: the system has 251 nodes, and a search takes at most 250");
 }
 

@@ -9,6 +9,7 @@ use framework::testing::{ContextOf, Event, Links, Outcome, Predicate, StepPredic
 use framework::{Address, Node};
 use prover::{Growth, Problem, Prover, Stop};
 use search::{Query, Random, Settings, State, Strategy, Verdict};
+use search_tests::faults::tried_faults;
 use serde::{Deserialize, Serialize};
 
 use system::{Client, FACETS, Message, Rules, Server};
@@ -73,7 +74,7 @@ fn walk(start: &State, settings: &Settings, random: &mut Random) -> Option<LastS
         let before = last.as_ref().map_or(start, |step| &step.after).clone();
         let mut events = before.events(&settings.delivery);
         if !settings.faults.is_off() && random.percent(20) {
-            events = before.fault_events(&settings.faults, &settings.delivery).expect("no handler fails");
+            events = tried_faults(&before, &settings.faults, &settings.delivery);
         }
         if events.is_empty() || settings.prunes[0].check(&before.view()).is_ok() {
             break;

@@ -165,11 +165,11 @@ mod tests {
     }
 
     #[test]
-    fn symmetry_with_step_invariants_is_refused() {
+    fn symmetry_checks_step_invariants() {
         let settings = Settings { symmetry: true, ..Settings::default() };
-        let settings = settings.step_invariant(StepPredicate::new("any", |_| true.into()));
+        let settings = settings.step_invariant(StepPredicate::new("none", |_| false.into()));
         for need in [Need::Goal, Need::Decision, Need::Budget] {
-            assert!(matches!(search(&start(1, 0), &settings, need), Err(QueryError::Refused(_))));
+            assert_eq!(search(&start(1, 0), &settings, need).unwrap().results.verdict.word(), "violated");
         }
     }
 

@@ -176,7 +176,7 @@ mod tests {
     }
 
     fn without_time(out: &str) -> String {
-        let (before, after) = out.split_once(" states (").unwrap();
+        let (before, after) = out.split_once(" states (").unwrap_or_else(|| panic!("{out}"));
         format!("{before} states{}", after.split_once(')').unwrap().1)
     }
 
@@ -188,7 +188,7 @@ mod tests {
             "search --max-depth 2 --stuck --livelock",
             "search --strategy guided --max-states 500",
             "search --strategy guided --max-states 500 --accept-bound",
-            "search --stuck --livelock --links fifo",
+            "search --stuck --livelock --links fifo --lose 0",
         ];
         insta::assert_snapshot!(
             lines.map(|line| format!("$ {line}\n{}", without_time(&run(line).1))).join("\n")
@@ -358,11 +358,8 @@ mod tests {
 
     #[test]
     fn an_option_without_an_effect_gets_a_warning() {
-        for options in [
-            "--crashes 0 --restarts 1",
-            "--crashes 0 --crash client1=on",
-            "--crashes 1 --crash server1=off --crash client1=off",
-        ] {
+        assert_eq!(run("search --crashes 1 --crash server1=off --crash client1=off").0, 64);
+        for options in ["--crashes 0 --restarts 1", "--crashes 0 --crash client1=on"] {
             let (code, out, _) = run(&format!("search {options} --json"));
             assert_eq!(code, run("search").0, "{out}");
             assert!(out.contains(r#""warnings":[""#) && out.contains("has no effect"), "{out}");
@@ -558,7 +555,7 @@ mod tests {
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-stuck.json")).unwrap();
         assert_eq!(trace.verdict.kind, "stuck");
-        assert_eq!(run("search --stuck").0, 0);
+        assert_eq!((run("search --stuck").0, run("search --stuck --lose 0").0), (11, 0));
     }
 
     #[test]
@@ -570,17 +567,17 @@ mod tests {
                 .collect::<Vec<_>>()
                 .join("\n")
         };
-        let (code, out, err) = run("search --can-finish -v");
+        let (code, out, err) = run("search --can-finish --lose 0 -v");
         assert_eq!((code, err.as_str()), (0, ""));
         insta::assert_snapshot!(about(&out), @"`all writers are done` can be reached from every state, and holds in 1 state");
-        let (code, out, _) = run("search --can-finish --max-depth 1");
+        let (code, out, _) = run("search --can-finish --lose 0 --max-depth 1");
         assert_eq!(code, 20);
         insta::assert_snapshot!(about(&out), @"whether `all writers are done` can always be reached is inconclusive: the search was not complete: the successors of 1 of its states are unknown");
         assert!(
             out.contains("evidence, not a proof: with a healed network 1 of 1 sampled states reached it"),
             "{out}"
         );
-        let (code, out, _) = run("search --can-finish --link server1:client1=off");
+        let (code, out, _) = run("search --can-finish --lose 0 --link server1:client1=off");
         // The stronger finding is that no state satisfies the goal.
         assert_eq!(code, 12, "{out}");
         let answer = out.lines().skip_while(|line| !line.contains("out of reach from 3")).take(2);
@@ -593,7 +590,7 @@ mod tests {
         assert!(err.contains("`--can-finish` needs all states"), "{err}");
 
         for option in ["--reduce", "--symmetry", "--strategy auto", "--keep-going", "--checkpoint files"] {
-            let (code, out, _) = run(&format!("search --can-finish --livelock {option}"));
+            let (code, out, _) = run(&format!("search --can-finish --livelock --lose 0 {option}"));
             assert!(code == 0 && out.contains("stays reachable"), "{out}");
         }
     }
@@ -608,10 +605,10 @@ mod tests {
         let trace = TraceFile::load(&here.path().join("target/traces/register-livelock.json")).unwrap();
         assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 4));
 
-        let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3 -v");
+        let (code, out, _) = run("search --livelock --clients 2 --mood fickle --lose 0 --max-depth 3 -v");
         assert_eq!(code, 20);
         assert!(out.contains("the liveness check is inconclusive after 29 states"), "{out}");
-        let (code, out, _) = run("search --livelock");
+        let (code, out, _) = run("search --livelock --lose 0");
         assert_eq!(code, 0);
         assert!(out.contains(" and that every fair run reaches `all writers are done`, in "), "{out}");
         // After a crash, the writers get no answer.

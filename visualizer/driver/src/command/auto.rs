@@ -143,7 +143,7 @@ mod tests {
         for (clients, strategy, options) in [
             (1, Guided, "--clients 1 --strategy guided --seed 0 --max-states 2000"),
             (1, Bfs, "--symmetry --clients 1 --strategy bfs --seed 1 --max-states 2000 --reduce"),
-            (2, Bfs, "--clients 2 --strategy bfs --seed 1 --max-states 2000 --reduce"),
+            (2, Bfs, "--symmetry --clients 2 --strategy bfs --seed 1 --max-states 2000 --reduce"),
         ] {
             assert_eq!(
                 finder(clients, "--symmetry", strategy, 0).command,

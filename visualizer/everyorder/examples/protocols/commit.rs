@@ -136,8 +136,8 @@ fn each_fault_needs_its_retry() {
         verdict(check(Retry::AfterRecovery, 0).configure(|settings| _ = settings.faults.restarts(0)));
     assert!(blocked.starts_with("deadlock"), "{blocked}");
 
-    let unsent = verdict(check(Retry::Never, 0));
-    assert!(unsent.starts_with("deadlock") && unsent.contains("comes before Decided"), "{unsent}");
+    let unsent = check(Retry::Never, 0).run().to_string();
+    assert!(unsent.starts_with("deadlock") && unsent.contains("crashes before it sends"), "{unsent}");
     check(Retry::AfterRecovery, 0).can_finish().assert_ok();
 
     let lost = verdict(check(Retry::AfterRecovery, 1));

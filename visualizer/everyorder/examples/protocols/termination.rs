@@ -107,11 +107,11 @@ pub(crate) fn check(has_colors: bool) -> Check {
 #[test]
 fn receivers_must_turn_black() {
     check(false).assert_violates("no early announcement");
-    check(true).assert_ok();
+    check(true).lose(0).assert_ok();
 }
 
 #[test]
 fn the_algorithm_needs_reliable_links() {
-    let verdict = check(true).lose(1).run().results.verdict.to_string();
+    let verdict = check(true).run().results.verdict.to_string();
     assert!(verdict.contains("leads to") && verdict.contains("is lost"), "{verdict}");
 }

@@ -116,10 +116,10 @@ fn a_pass_says_what_it_left_out() {
     );
     assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
-    let vacuous = counter().invariant(Predicate::always()).invariant(Predicate::always().named("yes"));
-    assert!(left_out(Check::new(vacuous).links(Links::AtMostOnce)).ends_with(
-        "applied to nothing: `true`, `yes`; duplicated messages, which at-most-once links rule out"
-    ));
+    assert!(
+        left_out(Check::new(counter()).links(Links::AtMostOnce))
+            .ends_with("duplicated messages, which at-most-once links rule out")
+    );
 }
 
 /// Remembers a message in a field that is not part of its state.
@@ -139,7 +139,7 @@ impl Node for Forgetful {
 }
 
 #[test]
-fn a_strict_check_fails_on_what_a_plain_one_mentions() {
+fn a_mistake_in_the_model_is_no_pass() {
     let second = Address::server(2);
     let cases = [
         (counter().invariant(Predicate::for_each("it", |_, node: &Forgetful| node.heard.into())), "`it`"),
@@ -150,13 +150,15 @@ fn a_strict_check_fails_on_what_a_plain_one_mentions() {
             "`it`",
         ),
         (counter().node(second, Forgetful::default()), "`Forgetful.heard`"),
+        (
+            counter().invariant(Predicate::always()).invariant(Predicate::always().named("yes")),
+            "`true`, `yes`",
+        ),
     ];
     for (model, name) in cases {
         // Too few states for an invariant to be suspicious only because nothing changed.
-        let check = Check::new(model).links(Links::AtMostOnce);
-        let (plain, strict) = (check.clone().run(), check.strict().run());
-        assert!(plain.is_ok() && plain.to_string().contains(name), "{plain}");
-        assert!(!strict.is_ok() && strict.to_string().contains(name), "{strict}");
+        let report = Check::new(model).links(Links::AtMostOnce).run();
+        assert!(!report.is_ok() && report.to_string().contains(name), "{report}");
     }
     Check::new(counter().invariant(count("small", |n| n < 2))).links(Links::AtMostOnce).strict().assert_ok();
 }
