@@ -20,12 +20,16 @@ pub enum ImpliedCrash {
     ForGood,
 }
 
+/// Returns whether a report has no finding, and no objection that crashes would leave. A property that has had nothing to decide may be
+/// about crashes.
+fn is_clean(report: &Report) -> bool {
+    matches!(report.conclusion, Conclusion::Passed | Conclusion::Vacuous)
+        && report.objections.iter().all(|objection| matches!(objection, Omission::Vacuous(_)))
+}
+
 impl Query {
     /// Continues after a report without a finding, as long as that has left out crashes which the defaults include.
     pub(super) fn widen(&self, start: &dyn Start, first: Report) -> Result<Report, QueryError> {
-        // A property that has had nothing to decide may be about crashes.
-        let is_clean =
-            |report: &Report| matches!(report.conclusion, Conclusion::Passed | Conclusion::Vacuous);
         if !self.is_rigorous || self.turn.is_some() || !self.settings.goals.is_empty() || !is_clean(&first) {
             return Ok(first);
         }
@@ -38,6 +42,10 @@ impl Query {
             _ => return Ok(first),
         };
         let mut report = wider.run_once(start)?;
+        if is_clean(&report) && report.ledger.needs_all_crash_points && !wider.has_all_crash_points {
+            // Only after a crash has a property read the network.
+            report = wider.in_subfolder("crash-points").run_once(start)?;
+        }
 
         if first.details.systems > 1 && report.conclusion == first.conclusion {
             let states = counted(report.results.stats.states, "state");
@@ -74,7 +82,7 @@ impl Query {
         let disk = self
             .disk
             .as_ref()
-            .map(|disk| Disk { folder: disk.folder.join(name), ..disk.clone() }.or_resume());
+            .map(|disk| Disk { folder: disk.folder.join(name), resume: false, ..disk.clone() }.or_resume());
         Self { disk, has_all_crash_points: super::omission::sees_sends(&self.settings), ..self.clone() }
     }
 }

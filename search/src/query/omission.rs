@@ -84,7 +84,7 @@ pub enum Omission {
     NeverFits(String),
     /// The runs that stop at one goal without another, which may or may not be deadlocks: ``at `a` without `b` ``.
     AmbiguousEnd(String),
-    /// The step invariant with this name, which the search could not check.
+    /// The invariant or step invariant with this name, which the search could not check.
     Dropped(String),
     /// A doubt that a warning explains, in a few words.
     Doubt(String),
@@ -145,7 +145,7 @@ impl Omission {
             Self::LostMessages(name) => {
                 ("lost messages, which stay in the network for ", format!("`{name}`"))
             }
-            Self::Dropped(name) => ("the step invariants ", format!("`{name}`")),
+            Self::Dropped(name) => ("the invariants ", format!("`{name}`")),
             Self::NeverHappened(action) => ("actions that never happened: ", action.clone()),
             Self::Fair(action) => {
                 ("for liveness, runs in which one of these stays enabled and never happens: ", action.clone())
@@ -216,7 +216,7 @@ impl fmt::Display for Omission {
             Self::Capacity(count) => write!(f, "more than {} on a link", counted((*count).into(), "message")),
             Self::NeverFits(sends) => write!(f, "the step that sends {sends}, which never finds room"),
             Self::AmbiguousEnd(ends) => write!(f, "whether a run may stop {ends}"),
-            Self::Dropped(name) => write!(f, "the step invariant `{name}`"),
+            Self::Dropped(name) => write!(f, "the invariant `{name}`"),
         }
     }
 }

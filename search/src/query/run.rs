@@ -129,7 +129,7 @@ impl Query {
     }
 
     /// Returns the configuration without the properties that a breadth-first search cannot check. The search for liveness makes up for
-    /// deadlocks, so only step invariants are reported.
+    /// deadlocks, so only invariants are reported.
     fn checkable(&self, config: &Config, start: &State, disk: Option<&Disk>) -> (Config, Option<Dropped>) {
         let mut checkable = config.clone();
         let mut reason = "the checkpoint continues under the properties that an earlier release stored with it; start a new search to check all";
@@ -151,9 +151,12 @@ impl Query {
             }
         }
 
-        let is_kept = |name: &&str| checkable.step_invariants.iter().any(|it| it.name() == *name);
-        let names = config.step_invariants.iter().map(StepPredicate::name).filter(|name| !is_kept(name));
-        let names = Vec::from_iter(names.map(str::to_owned));
+        let names_of = |settings: &Settings| {
+            let of_steps = settings.step_invariants.iter().map(StepPredicate::name);
+            Vec::from_iter(settings.invariants.iter().map(|it| it.name()).chain(of_steps).map(str::to_owned))
+        };
+        let (mut names, kept) = (names_of(&config.settings), names_of(&checkable.settings));
+        names.retain(|name| !kept.contains(name));
         (checkable, (!names.is_empty()).then_some(Dropped { names, reason }))
     }
 

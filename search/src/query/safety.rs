@@ -260,7 +260,8 @@ impl Run<'_> {
             bounds.push(doubt);
         }
         for (name, premise) in &seen.unmet {
-            let reason = format!("`{premise}` never holds, so `{name}` decides nothing");
+            let never = if results.coverage.exhausted { "never holds" } else { "holds in no checked state" };
+            let reason = format!("`{premise}` {never}, so `{name}` decides nothing");
             ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
         }
         if let Some(Dropped { names, reason }) = &seen.details.dropped {
@@ -281,8 +282,9 @@ impl Run<'_> {
             let is_idle = results.coverage.vacuous_invariants.iter().any(|it| it == name);
             // A shorter search calls no invariant vacuous because nothing changed.
             let can_tell = is_idle || results.stats.states >= VACUITY_STATES || is_reduced_fully;
-            // Walks check a sample of their states, and each process a share.
-            let has_seen_all = !query.strategy.samples() && query.peers.is_none();
+            // Walks check a sample of their states, each process a share, and a search for a goal stops at it.
+            let has_seen_all =
+                !query.strategy.samples() && query.peers.is_none() && query.settings.goals.is_empty();
             known.unwrap_or(match seen.unmet.iter().any(|(it, _)| it == name) {
                 true if has_seen_all || is_idle => Usage::Idle,
                 false if can_tell => Usage::of(false, is_idle),

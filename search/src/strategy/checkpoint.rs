@@ -376,6 +376,7 @@ pub(crate) fn keep_stored_properties(disk: &Disk, settings: &mut Settings) {
     let stored = read.and_then(|_| postcard::from_bytes::<Identity>(&beginning).ok());
     let Some(stored) = stored.filter(|stored| stored.version < 8) else { return };
 
+    settings.invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
     settings.step_invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
     if stored.settings.contains(", stuck: None, ") {
         settings.stuck = None;
@@ -460,8 +461,9 @@ impl Identity {
 fn has_more_crashes(start: &State, settings: &Config) -> bool {
     let chooses = start.locals.iter().any(|local| local.node.may_choose());
     let is_in_init = start.depth() == 0 && !start.init_crashes(settings).is_empty();
-    settings.faults.can_crash(start)
-        && (settings.crash_points == CrashPoints::All || is_in_init || chooses && settings.stuck.is_some())
+    let is_at_choice = !settings.faults.is_off() && chooses && settings.stuck.is_some();
+    is_at_choice
+        || settings.faults.can_crash(start) && (settings.crash_points == CrashPoints::All || is_in_init)
 }
 
 /// Encodes the settings that must not change when a search is resumed. Stored checkpoints have these bytes, including the

@@ -537,7 +537,7 @@ impl<'s> Graph<'s> {
                 Ok(())
             }
             Halt::Spent(verdict) => {
-                self.verdict = verdict;
+                self.verdict = *verdict;
                 Ok(())
             }
             Halt::Fault(fault, moves) => {

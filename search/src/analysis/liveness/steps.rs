@@ -129,7 +129,7 @@ pub(super) enum Halt {
     /// A handler chooses too often.
     Endless,
     /// A limit was reached while the ways through some choices were listed.
-    Spent(Verdict),
+    Spent(Box<Verdict>),
 }
 
 /// The effects of a handler that the engine's tables do not have, because they need not change a state.
@@ -240,11 +240,11 @@ impl<'s> Stepper<'s> {
         engine.settings.supervision.still_works();
         let bytes = engine.space.bytes() + self.bytes() as u64;
         if engine.settings.max_states.is_some_and(|max| count as u64 > max) {
-            Err(Halt::Spent(Verdict::BudgetSpent(Budget::States)))
+            Err(Halt::Spent(Box::new(Verdict::BudgetSpent(Budget::States))))
         } else if engine.memory.room(bytes) < COPIES_OF_STEPS * steps.bytes() {
-            Err(Halt::Spent(Verdict::BudgetSpent(Budget::Memory)))
+            Err(Halt::Spent(Box::new(Verdict::BudgetSpent(Budget::Memory))))
         } else {
-            engine.budget_spent(&[], false).map_or(Ok(()), |verdict| Err(Halt::Spent(verdict)))
+            engine.budget_spent(&[], false).map_or(Ok(()), |verdict| Err(Halt::Spent(Box::new(verdict))))
         }
     }
 

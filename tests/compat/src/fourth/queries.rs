@@ -124,7 +124,7 @@ fn checks() {
     });
     let conclusion = |round: u8| {
         let was_sent = sent.predicate("it was sent", move |sent, _| sent.contains(&round).into());
-        Check::new(requests(1, 1).leads_to(Predicate::always(), was_sent)).run().conclusion()
+        Check::new(requests(1, 1).leads_to(Predicate::always(), was_sent)).lose(0).run().conclusion()
     };
     assert_eq!([conclusion(0), conclusion(1)], [Conclusion::Passed, Conclusion::Failed]);
 }

@@ -122,7 +122,7 @@ fn checks() {
 
     let once =
         || Check::new(requests(1, 1).leads_to(Predicate::always(), answered()).eventually_always(answered()));
-    once().deadlock().can_finish().livelock().eventually_always().assert_ok();
+    once().lose(0).deadlock().can_finish().livelock().eventually_always().assert_ok();
     assert_eq!(once().lose(1).run().conclusion(), Conclusion::Failed);
     let report = Check::new(requests(1, 3).assume(before_round(2))).checkpoint("check").run();
     assert!(report.is_ok() && report.left_out().contains(&Omission::Assumed("before round 2".to_owned())));

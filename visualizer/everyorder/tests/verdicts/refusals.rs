@@ -3,9 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use everyorder::search::Strategy;
-use everyorder::{
-    Address, Check, Context, LabOption, Model, Node, Options, Predicate, Protocol, StepPredicate, System,
-};
+use everyorder::{Address, Check, Context, LabOption, Model, Node, Options, Predicate, Protocol, System};
 use serde::{Deserialize, Serialize};
 
 use crate::warnings::assert_warns;

@@ -1,11 +1,8 @@
 //! Generated systems that stop at a `todo!`.
 
-use everyorder::search::Conclusion::Passed;
 use everyorder::testing::Scenario;
 use everyorder::{Address, Check, Context, Lab, LabOption, Node, Options, System};
 use serde::{Deserialize, Serialize};
-
-use crate::proofs::concludes;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Server {
