@@ -291,7 +291,7 @@ options! { |job|
         effect: job.setup.scenario.system.set_drift(drift),
     }
 
-    /// Maximum number of crashes; by default, a search that passes is repeated with one among the nodes that persist
+    /// Maximum number of crashes; without it, `search` also tries one among the nodes that persist
     "crashes" => Crashes(crashes: u16 = value_parser!(u16)) {
         arg: valued(CRASHES, "N"),
         traits: [CanBeGenerated],
