@@ -227,7 +227,7 @@ fn processor_time_of(thread: &Path) -> Duration {
     Duration::from_nanos(text.split(' ').next().and_then(|time| time.parse().ok()).unwrap_or_default())
 }
 
-/// Prints the number of events that happen again for a second of processor time, if only a sample of them is checked.
+/// Prints the number of events that happen again for a second of CPU time, if only a sample of them is checked.
 fn replays(writes: usize) {
     let mut arena = Arena::create(5_000).start();
     drop(arena.write(16, |clients| clients.response_count() >= writes));
