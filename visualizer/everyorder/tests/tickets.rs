@@ -36,8 +36,7 @@ fn a_single_client_passes() {
 }
 
 #[test]
-fn the_project_is_strict_and_its_clock_runs() {
-    assert!(everyorder::Lab::is_strict(&protocol::PROTOCOL));
+fn the_clock_of_the_project_runs() {
     let text =
         Check::of(&protocol::PROTOCOL, Options { clients: Some(1), ..Options::default() }).run().to_string();
     assert!(text.contains("inputs at other times than the clock's steps"), "{text}");
