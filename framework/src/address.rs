@@ -301,7 +301,7 @@ mod tests {
         for bytes in
             [&b""[..], b"a\0", b"a\0\x01", b"a\0\x01\x02\x03", b"\0\x01\x02", b"a b", b"averylonglabelindeed"]
         {
-            let encoded = postcard::to_allocvec(&bytes).unwrap();
+            let encoded = postcard::to_vec(&bytes).unwrap();
             postcard::from_bytes::<Address>(&encoded).unwrap_err();
         }
     }
@@ -322,7 +322,7 @@ mod tests {
                 None => Address::named(&label),
             };
             prop_assert_eq!(address.to_string().parse::<Address>(), Ok(address));
-            let bytes = postcard::to_allocvec(&address).unwrap();
+            let bytes = postcard::to_vec(&address).unwrap();
             prop_assert_eq!(postcard::from_bytes::<Address>(&bytes).unwrap(), address);
             let value = crate::testing::Value::of(&address);
             prop_assert_eq!(value, crate::testing::Value::Address(address.to_string()));

@@ -1,6 +1,9 @@
 //! Turns values into canonical bytes and back. The identity of a state, durable storage and the network share them.
 
+use std::convert::Infallible;
+
 use postcard::ser_flavors::Flavor;
+use postcard::{BufferFull, DeserializerError, SerializerError, UnexpectedEnd};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -11,12 +14,16 @@ use serde::de::DeserializeOwned;
 )]
 pub struct EncodeError {
     type_name: &'static str,
-    cause: String,
+    cause: &'static str,
 }
 
 impl EncodeError {
-    pub(crate) fn new<T: ?Sized>(cause: &postcard::Error) -> Self {
-        Self { type_name: short_type_name::<T>(), cause: cause.to_string() }
+    pub(crate) fn new<T: ?Sized>(cause: &SerializerError<impl Sized, Infallible>) -> Self {
+        let cause = match cause {
+            SerializerError::SeqLengthUnknown => "the length of a sequence must be known",
+            _ => "its `Serialize` has failed",
+        };
+        Self { type_name: short_type_name::<T>(), cause }
     }
 }
 
@@ -34,6 +41,21 @@ pub struct DecodeError {
 impl DecodeError {
     pub(crate) fn new<T: ?Sized>(len: usize, cause: impl Into<String>) -> Self {
         Self { type_name: short_type_name::<T>(), len, cause: cause.into(), asks_format: false }
+    }
+
+    /// Postcard's own messages are only the names of its variants.
+    fn of<T: ?Sized>(len: usize, error: &DeserializerError<UnexpectedEnd, Infallible>) -> Self {
+        match error {
+            DeserializerError::Decode(postcard::DecodeError::Pop(_)) => {
+                Self::new::<T>(len, "they end too soon")
+            }
+            DeserializerError::UnsupportedDeserAny
+            | DeserializerError::UnsupportedDeserIdent
+            | DeserializerError::UnsupportedDeserIgnoredAny => {
+                Self { asks_format: true, ..Self::new::<T>(len, "it needs a self-describing format") }
+            }
+            _ => Self::new::<T>(len, "they hold an invalid value"),
+        }
     }
 
     /// The serde attributes that have this effect on a value's own bytes.
@@ -72,20 +94,22 @@ fn append(out: &mut Vec<u8>, data: &[u8]) {
 
 impl Flavor for Appended {
     type Output = Vec<u8>;
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn try_extend(&mut self, data: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, data: &[u8]) -> Result<(), Infallible> {
         append(&mut self.0, data);
         Ok(())
     }
 
     #[inline]
-    fn try_push(&mut self, data: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, data: u8) -> Result<(), Infallible> {
         self.0.push(data);
         Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<Vec<u8>> {
+    fn finalize(self) -> Result<Vec<u8>, Infallible> {
         Ok(self.0)
     }
 }
@@ -130,11 +154,11 @@ struct Chunked<'a> {
 
 impl Chunked<'_> {
     #[cold]
-    fn overflow(&mut self, mut data: &[u8]) -> postcard::Result<()> {
+    fn overflow(&mut self, mut data: &[u8]) -> Result<(), BufferFull> {
         while let Some((fits, rest @ [_, ..])) = data.split_at_checked(self.size - self.chunk.len()) {
             self.chunk.extend_from_slice(fits);
             if !(self.sink)(&self.chunk) {
-                return Err(postcard::Error::SerializeBufferFull);
+                return Err(BufferFull);
             }
             self.chunk.clear();
             data = rest;
@@ -146,9 +170,11 @@ impl Chunked<'_> {
 
 impl Flavor for Chunked<'_> {
     type Output = Vec<u8>;
+    type PushError = BufferFull;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn try_extend(&mut self, data: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, data: &[u8]) -> Result<(), BufferFull> {
         if self.chunk.len() + data.len() > self.size {
             return self.overflow(data);
         }
@@ -157,11 +183,11 @@ impl Flavor for Chunked<'_> {
     }
 
     #[inline]
-    fn try_push(&mut self, data: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, data: u8) -> Result<(), BufferFull> {
         self.try_extend(&[data])
     }
 
-    fn finalize(self) -> postcard::Result<Vec<u8>> {
+    fn finalize(self) -> Result<Vec<u8>, Infallible> {
         Ok(self.chunk)
     }
 }
@@ -172,12 +198,12 @@ impl Flavor for Chunked<'_> {
 ///
 /// When the bytes are not those of a `T`.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
-    let error = |cause: String| DecodeError::new::<T>(bytes.len(), cause);
-    let (value, rest) = postcard::take_from_bytes(bytes).map_err(|cause| DecodeError {
-        asks_format: cause == postcard::Error::WontImplement,
-        ..error(cause.to_string())
-    })?;
-    if rest.is_empty() { Ok(value) } else { Err(error(format!("{} bytes are left over", rest.len()))) }
+    let (value, rest) =
+        postcard::take_from_bytes(bytes).map_err(|cause| DecodeError::of::<T>(bytes.len(), &cause))?;
+    if !rest.is_empty() {
+        return Err(DecodeError::new::<T>(bytes.len(), format!("{} bytes are left over", rest.len())));
+    }
+    Ok(value)
 }
 
 /// The name of a type without the path to it: `Server` of `raft::server::Server`.

@@ -40,8 +40,8 @@ impl Chance {
     pub(crate) fn draw(self, purpose: Purpose, about: [u64; 3]) -> Draw {
         let mut bytes = [0; 32];
         bytes[..8].copy_from_slice(&(purpose as u64).to_le_bytes());
-        for (place, number) in bytes[8..].chunks_exact_mut(8).zip(about) {
-            place.copy_from_slice(&number.to_le_bytes());
+        for (place, number) in bytes[8..].as_chunks_mut().0.iter_mut().zip(about) {
+            *place = number.to_le_bytes();
         }
         Draw(xxh3_64_with_seed(&bytes, self.seed))
     }

@@ -28,7 +28,7 @@ fn a_map_agrees_with_a_b_tree() {
         }
 
         assert_eq!(format!("{map:?}"), format!("{tree:?}"));
-        assert_eq!(postcard::to_stdvec(&map), postcard::to_stdvec(&tree));
+        assert_eq!(postcard::to_vec(&map), postcard::to_vec(&tree));
     }
 }
 

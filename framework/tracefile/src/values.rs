@@ -341,7 +341,7 @@ impl Hex<'_> {
         digits
             .len()
             .is_multiple_of(2)
-            .then(|| digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect())
+            .then(|| digits.as_chunks().0.iter().map(|[high, low]| high << 4 | low).collect())
     }
 }
 

@@ -22,7 +22,7 @@ use std::cell::Cell;
 use std::fmt::Write;
 
 use jiff::civil::{DateTime, date};
-use jiff::{ToSpan, Zoned};
+use jiff::{ToSpan, ZonedDateTime};
 
 use self::folder::work;
 use super::intake::Intake;
@@ -103,7 +103,7 @@ impl Member {
 struct Party {
     team: &'static str,
     members: Vec<Member>,
-    upload: Option<(Zoned, u8)>,
+    upload: Option<(ZonedDateTime, u8)>,
     /// The deadline on the wall clock.
     deadline: DateTime,
     /// The points given by hand.
@@ -113,7 +113,7 @@ struct Party {
 struct Term {
     dice: Dice,
     platform: Platform,
-    due: Zoned,
+    due: ZonedDateTime,
     parties: Vec<Party>,
     marks: String,
 }
@@ -153,7 +153,7 @@ impl Term {
     fn add(&mut self, team: &'static str, members: Vec<Member>) {
         let (dice, due) = (&self.dice, self.due.datetime());
         let minutes = dice.pick(&[-300, -30, 0, 1, 30, 59]) + 24 * 60 * dice.pick(&[-1, 0, 0, 1, 2, 3]);
-        let at = (due + minutes.minutes()).to_zoned(self.due.time_zone().clone()).unwrap();
+        let at = (due + minutes.minutes()).to_zoned_datetime(self.due.time_zone().clone()).unwrap();
         let upload = (!dice.one_in(12)).then(|| (at, dice.pick(&[10, 20, 30, 40])));
         let mut deadline = due;
         let extensions = usize::from(dice.one_in(4)) + usize::from(dice.one_in(12));
@@ -191,7 +191,7 @@ impl Term {
     }
 
     /// Returns the name of an entry of the download.
-    fn entry(&self, party: &Party, by: &Member, at: &Zoned, number: usize, file: &str) -> String {
+    fn entry(&self, party: &Party, by: &Member, at: &ZonedDateTime, number: usize, file: &str) -> String {
         let (id, name, login) = (by.id, by.name().replace('\'', ""), by.login());
         let dice = self.dice.about(&login);
         match self.platform {
@@ -292,7 +292,7 @@ impl Term {
     }
 
     /// Returns Moodle's status, in which a delay has its two largest units.
-    fn status(&self, at: &Zoned) -> String {
+    fn status(&self, at: &ZonedDateTime) -> String {
         let minutes = at.duration_since(&self.due).as_mins();
         match (minutes / (24 * 60), minutes / 60 % 24) {
             _ if minutes <= 0 => "Submitted for grading".to_owned(),

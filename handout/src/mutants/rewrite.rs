@@ -295,7 +295,9 @@ impl<'ast> Visit<'ast> for Rewriter<'_> {
     }
 
     fn visit_arm(&mut self, arm: &'ast syn::Arm) {
-        arm.guard.iter().for_each(|(_, guard)| self.condition(guard, &[true, false]));
+        if let syn::Pat::Guard(guarded) = &arm.pat {
+            self.condition(&guarded.guard, &[true, false]);
+        }
         self.visit_expr(&arm.body);
     }
 

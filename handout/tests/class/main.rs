@@ -265,17 +265,22 @@ fn builds_of_others_cannot_be_read() {
     }
     assert!(output.status.success(), "{}", text(&output));
     // What the same commands make has the same names each time.
-    let made = fs::read_dir(class.path("first/.work/slot-0/target/debug/deps")).unwrap();
-    let mut names: Vec<String> =
-        made.map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned()).collect();
-    names.retain(|name| {
+    let slot = class.path("first/.work/slot-0");
+    let builds = fs::read_dir(slot.join("target/debug/build")).unwrap();
+    let builds = builds.flat_map(|package| fs::read_dir(package.unwrap().path()).unwrap());
+    let made = builds.flat_map(|build| fs::read_dir(build.unwrap().path().join("out")).into_iter().flatten());
+    let mut names = Vec::from_iter(made.map(|entry| entry.unwrap().path()));
+    names.retain(|path| {
+        let name = path.file_name().unwrap().to_string_lossy();
         let program = name.starts_with("echo-") && !name.contains('.');
         program || name.starts_with("libecho-") && name.ends_with(".rlib")
     });
+    let names =
+        Vec::from_iter(names.iter().map(|path| path.strip_prefix(&slot).unwrap().display().to_string()));
     assert!(names.len() >= 2, "{names:?}");
     for (name, number) in names.iter().zip(0..) {
         let code = format!(
-            "const OTHERS: &[u8] = include_bytes!(\"/target/debug/deps/{name}\"); assert!(!OTHERS.is_empty()); self.tally.add(1);"
+            "const OTHERS: &[u8] = include_bytes!(\"/{name}\"); assert!(!OTHERS.is_empty()); self.tally.add(1);"
         );
         class.asked(&format!("reads-{number}"), &code);
     }

@@ -270,7 +270,7 @@ impl Link {
 }
 
 fn encoded(said: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(said).expect("numbers and text can always be encoded")
+    postcard::to_vec(said).expect("numbers and text can always be encoded")
 }
 
 fn decoded<T: DeserializeOwned>(said: &[u8]) -> Result<T, Lost> {

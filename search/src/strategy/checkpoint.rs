@@ -19,6 +19,8 @@ use std::time::{Duration, Instant};
 
 use framework::model::CrashPoints;
 use framework::testing::{Local, guard};
+use postcard::SerializerError;
+use postcard::ser_flavors::Flavor;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
@@ -225,7 +227,7 @@ impl Files {
         self.saved_size = Size { states, table_bytes: engine.space.bytes() };
         let learned = engine.learned.replace(Vec::new()).unwrap_or_default();
         learned.iter().for_each(|learned| self.note(&engine.space, learned));
-        let learned = postcard::to_stdvec(&learned).expect("numbers can be serialized");
+        let learned = postcard::to_vec(&learned).expect("numbers can be serialized");
         self.learned.push(self.store.append(&learned)?);
         self.store.sync()?;
         let tables = Tables {
@@ -334,10 +336,12 @@ impl Files {
         let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join(UNFINISHED));
         // Streamed, because that of a reduced search has all states.
         let written = File::create(&new).and_then(|file| {
-            let mut out = BufWriter::new(Hashing { file, hash: Xxh3::new(), error: None });
-            let serialized = postcard::to_io(&checkpoint, &mut out).map(drop);
-            let Hashing { mut file, hash, error } = out.into_inner()?;
-            serialized.map_err(|other| error.unwrap_or_else(|| io::Error::other(other)))?;
+            let out = Written(BufWriter::new(Hashing { file, hash: Xxh3::new() }));
+            let Hashing { mut file, hash } =
+                postcard::serialize_with_flavor(&checkpoint, out).map_err(|error| match error {
+                    SerializerError::PushError(error) | SerializerError::FinalizeError(error) => error,
+                    other => io::Error::other(other),
+                })?;
             file.write_all(&hash.digest().to_le_bytes())?;
             file.sync_data()
         });
@@ -481,17 +485,36 @@ fn settings_text(settings: &Settings, reduce: bool) -> String {
     )
 }
 
+/// Lets postcard write to a file.
+struct Written(BufWriter<Hashing>);
+
+impl Flavor for Written {
+    type Output = Hashing;
+    type PushError = io::Error;
+    type FinalizeError = io::Error;
+
+    fn try_extend(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_all(bytes)
+    }
+
+    fn try_push(&mut self, byte: u8) -> io::Result<()> {
+        self.0.write_all(&[byte])
+    }
+
+    fn finalize(self) -> io::Result<Hashing> {
+        Ok(self.0.into_inner()?)
+    }
+}
+
 /// Hashes what is written to a file.
 struct Hashing {
     file: File,
     hash: Xxh3,
-    /// The last error, which postcard would drop.
-    error: Option<io::Error>,
 }
 
 impl Write for Hashing {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.file.write_all(bytes).map_err(|error| self.error.insert(error).kind())?;
+        self.file.write_all(bytes)?;
         self.hash.update(bytes);
         Ok(bytes.len())
     }

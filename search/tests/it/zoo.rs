@@ -666,7 +666,7 @@ node!(Flat, |this, _, _ctx| this.extra.more += 1);
 fn a_node_that_has_no_bytes() {
     let mut system = System::new();
     system.add(Address::server(1), Flat { extra: Extra { more: 1 } }).unwrap();
-    insta::assert_snapshot!(State::initial(&system).unwrap_err(), @"init of server1 (Flat): a `Flat` cannot be turned into bytes: The length of a sequence must be known; derive Serialize and Deserialize without `flatten`, `untagged` or `skip_serializing_if`");
+    insta::assert_snapshot!(State::initial(&system).unwrap_err(), @"init of server1 (Flat): a `Flat` cannot be turned into bytes: the length of a sequence must be known; derive Serialize and Deserialize without `flatten`, `untagged` or `skip_serializing_if`");
 }
 
 /// Sends something that has no canonical bytes.
@@ -700,7 +700,7 @@ enum FlatMessage {
 #[test]
 fn a_message_that_has_no_bytes() {
     let results = search(SendsFlat);
-    insta::assert_snapshot!(text(&results.verdict), @"nondeterministic handler: on_message(Go) of server1 (SendsFlat): a `FlatMessage` cannot be turned into bytes: The length of a sequence must be known; derive Serialize and Deserialize without `flatten`, `untagged` or `skip_serializing_if`");
+    insta::assert_snapshot!(text(&results.verdict), @"nondeterministic handler: on_message(Go) of server1 (SendsFlat): a `FlatMessage` cannot be turned into bytes: the length of a sequence must be known; derive Serialize and Deserialize without `flatten`, `untagged` or `skip_serializing_if`");
     search::replay(&results.trace.unwrap(), &Settings::default().delivery).unwrap();
 }
 

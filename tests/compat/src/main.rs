@@ -92,7 +92,6 @@ fn duplicates(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.stage("both are greeted").goal(greeted()).from(&start)
 }
 
-#[expect(clippy::print_stdout, reason = "the script reads it")]
 fn main() -> ExitCode {
     if let [_, command, folder] = &std::env::args().collect::<Vec<_>>()[..]
         && command == "points"

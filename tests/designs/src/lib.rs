@@ -244,7 +244,6 @@ pub fn explains(records: &[TestRecord], words: &str) -> Result<(), Failed> {
 /// Returns the number that selects the default sample of cases, and prints how to repeat it.
 ///
 /// It comes from `LAB_SAMPLE` (a commit hash, or any text), or else from the current commit. Pin it to bisect a failure.
-#[expect(clippy::print_stderr, reason = "a failed run must say which sample it took")]
 pub fn sample() -> usize {
     let name = env::var("LAB_SAMPLE").unwrap_or_else(|_| {
         let head = Command::new("git").args(["rev-parse", "HEAD"]).output();

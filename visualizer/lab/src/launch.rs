@@ -208,7 +208,7 @@ pub(crate) enum Program<'a> {
 /// Returns the profile of the demo. It is a newcomer's first command, and its search is too small to repay the optimization of the engine.
 fn demo_profile(console: &mut Console<'_>) -> &'static [&'static str] {
     let has_engine =
-        env::current_exe().is_ok_and(|program| has_optimized_engine(&program.with_file_name("deps")));
+        env::current_exe().is_ok_and(|program| has_optimized_engine(&program.with_file_name("build")));
     if PROFILE == RELEASE || has_engine {
         return PROFILE;
     }
@@ -219,12 +219,13 @@ fn demo_profile(console: &mut Console<'_>) -> &'static [&'static str] {
     QUICK_ENGINE
 }
 
-/// Returns whether a folder of compiled crates has the library of suites or of drivers. Both need the optimized engine.
+/// Returns whether cargo's folder of builds has the library of suites or of drivers. Both need the optimized engine.
 fn has_optimized_engine(folder: &Path) -> bool {
-    fs::read_dir(folder).into_iter().flatten().flatten().any(|file| {
-        let name = file.file_name().to_string_lossy().into_owned();
-        name.ends_with(".rlib") && (name.starts_with("libtestkit-") || name.starts_with("libdriver-"))
-    })
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.path());
+    let builds = ["testkit", "driver"].into_iter().flat_map(|package| entries(folder.join(package)));
+    builds
+        .flat_map(|build| entries(build.join("out")))
+        .any(|file| file.extension().is_some_and(|it| it == "rlib"))
 }
 
 /// Builds a program of the workspace and returns its path.

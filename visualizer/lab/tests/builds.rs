@@ -31,19 +31,21 @@ fn the_demo_waits_for_no_optimization_unless_that_is_done() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let lab = dir.path().join("lab");
     fs::hard_link(env!("CARGO_BIN_EXE_lab"), &lab).unwrap();
-    fs::write(dir.path().join("build"), "echo \"$@\" > arguments; exit 1").unwrap();
-    fs::create_dir(dir.path().join("deps")).unwrap();
+    let (here, out) = (dir.path().join("here"), dir.path().join("build/testkit/0/out"));
+    fs::create_dir(&here).unwrap();
+    fs::write(here.join("build"), "echo \"$@\" > ../arguments; exit 1").unwrap();
+    fs::create_dir_all(&out).unwrap();
 
     // As cargo, the shell takes the word `build` for its script.
     let arguments = || {
-        Command::new(&lab).arg("demo").env("CARGO", "/bin/sh").current_dir(dir.path()).output().unwrap();
+        Command::new(&lab).arg("demo").env("CARGO", "/bin/sh").current_dir(&here).output().unwrap();
         fs::read_to_string(dir.path().join("arguments")).unwrap()
     };
 
     // An editor's check leaves only metadata.
-    fs::write(dir.path().join("deps/libtestkit-0.rmeta"), "").unwrap();
+    fs::write(out.join("libtestkit-0.rmeta"), "").unwrap();
     assert_eq!(arguments().contains("search.opt-level=0"), cfg!(debug_assertions));
 
-    fs::write(dir.path().join("deps/libtestkit-0.rlib"), "").unwrap();
+    fs::write(out.join("libtestkit-0.rlib"), "").unwrap();
     assert!(!arguments().contains("opt-level"));
 }

@@ -78,7 +78,6 @@ fn json_is_the_trace() {
 }
 
 /// The order of causes, computed in a slow way: entry `[a][b]` says whether step `a` happens before step `b`.
-#[expect(clippy::needless_range_loop, reason = "a matrix by its indexes")]
 fn before(file: &TraceFile) -> Vec<Vec<bool>> {
     let (len, model) = (file.steps.len() + 1, Model::new(file.clone()));
     let mut before = vec![vec![false; len]; len];

@@ -233,7 +233,7 @@ impl<'a> Replay<'a> {
         while let Some(event) = self.players[i].next()?.cloned() {
             let (events, sent_at) = match self.resolve(i, &event)? {
                 Ok(resolved) => resolved,
-                Err(message) => return Ok(Some(message).filter(|_| !moved)),
+                Err(message) => return Ok((!moved).then_some(message)),
             };
             self.players[i].done();
             for event in events {

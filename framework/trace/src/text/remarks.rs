@@ -131,7 +131,7 @@ pub(super) fn futile_timers(model: &Model) -> Vec<String> {
 
 /// Says that a trace ends before its run, and when the run has settled.
 pub(super) fn cut_off(model: &Model) -> Option<String> {
-    let file = Some(model.file()).filter(|_| model.is_cut())?;
+    let file = model.is_cut().then(|| model.file())?;
     let cut = format!("the run was longer, but the trace has only the first {} events", file.event_count());
     if let Some(ending) = file.ending().filter(|ending| ending.event < file.search.found_len) {
         return Some(format!(

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::fmt::strtime;
 use jiff::tz::{Offset, TimeZone};
-use jiff::{SignedDuration, Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 
 pub(crate) const DAY: i64 = 24 * 3600;
 
@@ -78,9 +78,9 @@ impl Written {
     }
 
     /// Returns it as a deadline. In the hour that repeats when clocks go back, that is the later instant.
-    pub(crate) fn deadline(&self, zone: &TimeZone) -> Result<Zoned> {
+    pub(crate) fn deadline(&self, zone: &TimeZone) -> Result<ZonedDateTime> {
         ensure!(self.slack < 60, "`{}` needs a time of day", self.text);
-        Ok(self.instants(self.civil, zone)?[1].to_zoned(zone.clone()))
+        Ok(self.instants(self.civil, zone)?[1].to_zoned_datetime(zone.clone()))
     }
 
     fn instants(&self, civil: DateTime, zone: &TimeZone) -> Result<[Timestamp; 2]> {
@@ -109,7 +109,7 @@ impl Written {
     }
 
     /// Returns whether it has a numeric offset that is neither UTC's nor that of a zone at this time.
-    pub(crate) fn contradicts(&self, at: &Zoned) -> bool {
+    pub(crate) fn contradicts(&self, at: &ZonedDateTime) -> bool {
         self.offset.is_some_and(|offset| offset != at.offset() && offset != Offset::UTC)
     }
 
@@ -137,7 +137,7 @@ pub(crate) fn clock_duration(text: &str) -> Option<i64> {
 }
 
 /// Formats an instant for reports.
-pub(crate) fn show(at: &Zoned) -> String {
+pub(crate) fn show(at: &ZonedDateTime) -> String {
     at.strftime("%Y-%m-%d %H:%M:%S %:z").to_string()
 }
 

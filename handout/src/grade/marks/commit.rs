@@ -1,6 +1,6 @@
 //! Compares the graded commit of a repository with the deadlines in the marks.
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 use crate::grade::intake::dates;
 use crate::grade::intake::origin::Commit;
@@ -24,7 +24,11 @@ impl Marks {
 }
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
-pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {
+pub(super) fn check_commit(
+    commit: &Commit,
+    deadline: anyhow::Result<Option<ZonedDateTime>>,
+    ruling: &mut Ruling,
+) {
     match deadline {
         Ok(deadline) => {
             let is_in_time =
@@ -52,10 +56,10 @@ pub(super) fn doubts_without_commit(graded: &Graded, extensions: &[Clue<Extensio
 pub(super) fn doubt_about_age(
     commit: &Commit,
     is_late: bool,
-    cut_off: &Zoned,
-    due: Option<&Zoned>,
+    cut_off: &ZonedDateTime,
+    due: Option<&ZonedDateTime>,
 ) -> Option<Reason> {
-    let seconds = |at: &Zoned| at.timestamp().as_second();
+    let seconds = |at: &ZonedDateTime| at.timestamp().as_second();
     if commit.next.zip(due).is_some_and(|(next, due)| next <= seconds(due)) {
         Some(Reason::inspect("a punctual commit is not graded, since `--deadline` is before `due`"))
     } else if due.is_none() && seconds(cut_off).saturating_sub(commit.time) > dates::TERM.as_secs() {

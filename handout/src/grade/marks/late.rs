@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use anyhow::{Context, Result, ensure};
 use jiff::tz::{Offset, TimeZone};
-use jiff::{SignedDuration, Span, Timestamp, Zoned};
+use jiff::{SignedDuration, Span, Timestamp, ZonedDateTime};
 use serde::{Deserialize, Serialize};
 
 use crate::console::count;
@@ -97,7 +97,7 @@ pub(crate) enum Extension {
 
 impl Extension {
     /// Returns the extended deadline, which is never earlier than `due`; `None` if there is no limit.
-    fn of(&self, due: &Zoned) -> Result<Option<Zoned>> {
+    fn of(&self, due: &ZonedDateTime) -> Result<Option<ZonedDateTime>> {
         Ok(match self {
             Self::Days(days) => Some(days_after(due, i64::from(*days))?),
             Self::Until(text) => Some(Written::parse(text)?.deadline(due.time_zone())?.max(due.clone())),
@@ -107,13 +107,14 @@ impl Extension {
 }
 
 /// Returns a deadline after the longest of some extensions; `None` if there is no limit.
-pub(crate) fn extended(due: &Zoned, extensions: &[Clue<Extension>]) -> Result<Option<Zoned>> {
-    let all: Option<Vec<Zoned>> = extensions.iter().map(|clue| clue.value.of(due)).collect::<Result<_>>()?;
-    Ok(all.map(|all| all.into_iter().fold(due.clone(), Zoned::max)))
+pub(crate) fn extended(due: &ZonedDateTime, extensions: &[Clue<Extension>]) -> Result<Option<ZonedDateTime>> {
+    let all: Option<Vec<ZonedDateTime>> =
+        extensions.iter().map(|clue| clue.value.of(due)).collect::<Result<_>>()?;
+    Ok(all.map(|all| all.into_iter().fold(due.clone(), ZonedDateTime::max)))
 }
 
 /// Returns a doubt about an extension whose end seems mistyped.
-pub(crate) fn mistyped(due: &Zoned, extension: &Clue<Extension>) -> Option<Reason> {
+pub(crate) fn mistyped(due: &ZonedDateTime, extension: &Clue<Extension>) -> Option<Reason> {
     let source = &extension.source;
     let Extension::Until(text) = &extension.value else { return None };
     let written = Written::parse(text).ok()?;
@@ -125,7 +126,7 @@ pub(crate) fn mistyped(due: &Zoned, extension: &Clue<Extension>) -> Option<Reaso
         .then(|| Reason::Inspect(format!("the offset of an extension contradicts the time zone: {source}")))
 }
 
-fn days_after(time: &Zoned, days: i64) -> Result<Zoned> {
+fn days_after(time: &ZonedDateTime, days: i64) -> Result<ZonedDateTime> {
     Ok(time.checked_add(Span::new().try_days(days)?)?)
 }
 
@@ -193,7 +194,7 @@ impl Ruling {
 pub(crate) struct Rules<'a> {
     policy: &'a Policy,
     /// The deadline in each zone that it may be in. Without one, only delays are known, and count from an arbitrary instant.
-    dues: Vec<Zoned>,
+    dues: Vec<ZonedDateTime>,
 }
 
 /// The late days of a submission under one deadline.
@@ -205,7 +206,7 @@ struct Days {
     is_exact: bool,
     is_disputed: bool,
     deadline: String,
-    until: Option<Zoned>,
+    until: Option<ZonedDateTime>,
 }
 
 const UNBOUNDED: u32 = u32::MAX;
@@ -221,7 +222,7 @@ impl Policy {
 
     /// Returns whether it has a penalty, and all work until `cut_off` is on time. Its last minute does not count: staff write one
     /// deadline as 23:59, 23:59:59 or midnight.
-    pub(super) fn begins_after(&self, cut_off: &Zoned) -> bool {
+    pub(super) fn begins_after(&self, cut_off: &ZonedDateTime) -> bool {
         let Ok(rules) = self.rules() else { return false };
         let last = cut_off.saturating_sub(SignedDuration::from_mins(1)).timestamp();
         let days = rules.due().and_then(|due| rules.late_days(last, due).ok());
@@ -236,7 +237,10 @@ impl Policy {
         }
         let zone = self.zone()?;
         let Some(due) = &self.due else {
-            return Ok(Rules { policy: self, dues: vec![Timestamp::UNIX_EPOCH.to_zoned(TimeZone::UTC)] });
+            return Ok(Rules {
+                policy: self,
+                dues: vec![Timestamp::UNIX_EPOCH.to_zoned_datetime(TimeZone::UTC)],
+            });
         };
         let due = self.deadline(due)?;
         // Other times are in the course's zone, even if the deadline names another.
@@ -255,7 +259,7 @@ impl Policy {
     }
 
     /// Returns the place that a zone with a fixed offset may stand for, and the deadline there.
-    fn due_in_place(&self) -> Option<(&'static str, Zoned)> {
+    fn due_in_place(&self) -> Option<(&'static str, ZonedDateTime)> {
         let name = self.zone.as_deref()?.trim();
         let (_, place) = PLACES.into_iter().find(|(fixed, _)| fixed.eq_ignore_ascii_case(name))?;
         let zone = TimeZone::get(place).ok()?;
@@ -264,7 +268,7 @@ impl Policy {
     }
 
     /// Reads a deadline, in its own zone or in the course's.
-    pub(crate) fn deadline(&self, text: &str) -> Result<Zoned> {
+    pub(crate) fn deadline(&self, text: &str) -> Result<ZonedDateTime> {
         let written = Written::parse(text)?;
         let zone = written.zone.clone().or(self.zone()?).or(written.stated_offset().map(TimeZone::fixed));
         let zone = zone.with_context(|| {
@@ -281,7 +285,7 @@ impl Policy {
 }
 
 /// Returns a deadline with a bare offset, and the same in each zone that has this offset then and changes it within a term.
-fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
+fn in_possible_zones(due: ZonedDateTime) -> Vec<ZonedDateTime> {
     let (at, database) = (due.timestamp(), jiff::tz::db());
     let zones = database.available().filter_map(|name| database.get(name.as_str()).ok());
     let mut by_changes = BTreeMap::new();
@@ -289,7 +293,7 @@ fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
         let changes = zone.preceding(at).take(1).chain(zone.following(at).take(1));
         let changes = changes.map(|change| (change.timestamp(), change.offset().seconds()));
         let near: Vec<_> = changes.filter(|(when, _)| when.duration_since(at).abs() < TERM).collect();
-        by_changes.insert(near, at.to_zoned(zone.clone()));
+        by_changes.insert(near, at.to_zoned_datetime(zone.clone()));
     }
     by_changes.insert(Vec::new(), due);
     by_changes.into_values().collect()
@@ -297,14 +301,14 @@ fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
 
 impl Rules<'_> {
     /// Returns the rules of `--deadline` alone: later work earns nothing.
-    pub(crate) fn of_cut_off(cut_off: &Zoned) -> Self {
+    pub(crate) fn of_cut_off(cut_off: &ZonedDateTime) -> Self {
         static POLICY: LazyLock<Policy> =
             LazyLock::new(|| Policy { due: Some(Typed::default()), percent: 100.0, ..Policy::default() });
         Self { policy: &POLICY, dues: vec![cut_off.clone()] }
     }
 
     /// Returns the deadline, if the policy states one.
-    pub(crate) fn due(&self) -> Option<&Zoned> {
+    pub(crate) fn due(&self) -> Option<&ZonedDateTime> {
         self.policy.due.as_ref().and(self.dues.first())
     }
 
@@ -431,7 +435,7 @@ impl Rules<'_> {
         let due = &self.dues[0];
         match (time, self.instants(time, due)) {
             (Time::At(_), Ok([Some(first), Some(last)])) if last.duration_since(first).as_secs() < 60 => {
-                dates::show(&first.to_zoned(due.time_zone().clone()))
+                dates::show(&first.to_zoned_datetime(due.time_zone().clone()))
             }
             _ => in_words(time),
         }
@@ -486,7 +490,7 @@ impl Rules<'_> {
     }
 
     /// Intersects the ranges of all sources.
-    fn days(&self, due: &Zoned, extension: &Clue<Extension>, times: &[&Clue<Time>]) -> Result<Days> {
+    fn days(&self, due: &ZonedDateTime, extension: &Clue<Extension>, times: &[&Clue<Time>]) -> Result<Days> {
         let is_relative = |clue: &&Clue<Time>| matches!(clue.value, Time::Delay(_, Some(_)) | Time::Punctual);
         let deadline = match &extension.value {
             // The platform has already counted from the extension.
@@ -534,9 +538,10 @@ impl Rules<'_> {
     }
 
     /// Returns the earliest and the latest instant that a source allows, where there is a bound.
-    fn instants(&self, time: &Time, due: &Zoned) -> Result<[Option<Timestamp>; 2]> {
-        let after =
-            |start: &Zoned, seconds| start.timestamp().checked_add(SignedDuration::from_secs(seconds)).ok();
+    fn instants(&self, time: &Time, due: &ZonedDateTime) -> Result<[Option<Timestamp>; 2]> {
+        let after = |start: &ZonedDateTime, seconds| {
+            start.timestamp().checked_add(SignedDuration::from_secs(seconds)).ok()
+        };
         Ok(match time {
             Time::At(text) => {
                 self.needs_due().and_then(|()| Written::parse(text)?.range(due.time_zone()))?.map(Some)
@@ -562,7 +567,7 @@ impl Rules<'_> {
     }
 
     /// Counts the calendar days, or parts of one, from a deadline and its grace period to an instant.
-    fn late_days(&self, at: Timestamp, deadline: &Zoned) -> Result<u32> {
+    fn late_days(&self, at: Timestamp, deadline: &ZonedDateTime) -> Result<u32> {
         let at = at.checked_sub(SignedDuration::from_mins(self.policy.grace_minutes.into()))?;
         let mut days = (at.duration_since(deadline.timestamp()).as_secs() / DAY - 1).max(0);
         while at > days_after(deadline, days)?.timestamp() {

@@ -15,7 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use portable::output;
 use serde::Deserialize;
 
@@ -297,7 +297,7 @@ impl Marks {
     }
 
     /// Reads a deadline, in its own zone or in that of `[late]`.
-    pub(crate) fn deadline(&self, text: &str) -> Result<Zoned> {
+    pub(crate) fn deadline(&self, text: &str) -> Result<ZonedDateTime> {
         self.late.as_ref().unwrap_or(&Policy::default()).deadline(text)
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 use crate::console::listed;
 use crate::grade::intake::names::KnownNames;
@@ -30,7 +30,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) earlier: Option<Earlier>,
     pub(crate) marks: Marks,
     pub(crate) roster: Option<Roster>,
-    pub(crate) deadline: Option<Zoned>,
+    pub(crate) deadline: Option<ZonedDateTime>,
     /// The grading that the folder has already.
     resumed: Option<Grading>,
 }

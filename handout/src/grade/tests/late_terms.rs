@@ -52,13 +52,14 @@ fn grade(term: &Term, out: &mut Folder, downloads: &tempfile::TempDir) {
 /// Returns the platform's grades after an import. If it deducts, it takes 4 points a day.
 fn import(term: &Term, out: &Folder, before: &[String]) -> Vec<String> {
     let uploads = term.parties.iter().flat_map(|party| party.members.iter().map(|_| &party.upload));
-    let deduct = |(cell, upload): (String, &Option<(jiff::Zoned, u8)>)| match (cell.parse::<f64>(), upload) {
-        (Ok(points), Some((at, _))) if out.marks.starts_with(BY_PLATFORM) && *at > term.due => {
-            let days = at.duration_since(&term.due).as_hours() / 24 + 1;
-            (points - 4.0 * days as f64).max(0.0).to_string()
-        }
-        _ => cell,
-    };
+    let deduct =
+        |(cell, upload): (String, &Option<(jiff::ZonedDateTime, u8)>)| match (cell.parse::<f64>(), upload) {
+            (Ok(points), Some((at, _))) if out.marks.starts_with(BY_PLATFORM) && *at > term.due => {
+                let days = at.duration_since(&term.due).as_hours() / 24 + 1;
+                (points - 4.0 * days as f64).max(0.0).to_string()
+            }
+            _ => cell,
+        };
     let cells = out.imported().into_iter().zip(uploads).enumerate();
     let kept = |row: usize| before.get(row).cloned().unwrap_or_default();
     cells.map(|(row, (cell, upload))| cell.map_or_else(|| kept(row), |cell| deduct((cell, upload)))).collect()

@@ -102,7 +102,7 @@ impl fmt::Debug for Bytes {
 
 impl Serialize for Bytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let text = Some(&**self).filter(|_| serializer.is_human_readable());
+        let text = serializer.is_human_readable().then_some(&**self);
         match text.and_then(|bytes| str::from_utf8(bytes).ok()) {
             Some(text) => serializer.serialize_str(text),
             None => serializer.serialize_bytes(self),

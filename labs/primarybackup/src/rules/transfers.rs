@@ -29,7 +29,7 @@ pub(crate) fn backup_has_state<V: Node + InspectViewServer, S: Node + InspectSer
 ) -> Option<Breach> {
     let node = path.event(number).node();
     let (before, after): (&V, &V) = (path.after(number - 1).node(node)?, path.after(number).node(node)?);
-    let view = Some(after.view()).filter(|_| after.is_acknowledged() && !before.is_acknowledged())?;
+    let view = (after.is_acknowledged() && !before.is_acknowledged()).then(|| after.view())?;
     let (primary, backup) = (view.primary?, view.backup?);
     let (_, pinged) = path.received(number).filter(|(ping, _)| ping.from == primary)?;
     let in_view = |at: &usize| path.after(*at).node::<S>(primary).is_some_and(|own| own.view() == view);

@@ -71,7 +71,7 @@ impl Client for Own {
 
     fn send_command(&mut self, command: StoreCommand, _: &mut ContextOf<Self>) {
         let response = command.execute(&mut self.store);
-        self.response = Some(response).filter(|_| self.keeps == Keeps::Everything);
+        self.response = (self.keeps == Keeps::Everything).then_some(response);
     }
 
     fn response(&self) -> Option<StoreResponse> {

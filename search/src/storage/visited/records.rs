@@ -243,7 +243,7 @@ impl Records {
         self.store().read(filed.ways, &mut bytes)?;
         unpack(&bytes, WAY, &mut ways, WAY);
         let mut moved = Vec::with_capacity(PIECE as usize);
-        for (record, way) in records.chunks_exact_mut(words + 1).zip(ways.chunks_exact(WAY)) {
+        for (record, way) in records.chunks_exact_mut(words + 1).zip(ways.as_chunks::<WAY>().0) {
             record[words] = way[0];
             #[expect(clippy::cast_possible_truncation, reason = "it was a byte")]
             moved.push(Moved { node: (way[1] as u8).wrapping_sub(1), before: way[2] });

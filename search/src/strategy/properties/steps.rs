@@ -80,8 +80,8 @@ impl Move<'_> {
         key.clear();
         key.extend_from_slice(&self.local_step(space));
         key.extend_from_slice(&[on_network as u32, (on_network >> 32) as u32]);
-        for node in 0..space.len().min(64) {
-            key.push(if nodes >> node & 1 == 1 { space.local_of(node, self.before[node]) } else { UNREAD });
+        for (node, id) in self.before[..space.len().min(64)].iter().enumerate() {
+            key.push(if nodes >> node & 1 == 1 { space.local_of(node, *id) } else { UNREAD });
         }
     }
 }

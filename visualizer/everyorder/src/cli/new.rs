@@ -141,7 +141,8 @@ fn create(folder: &Path, name: &str, source: &Source, template: &Template) -> io
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,
-        keys = format!("{}{}", source.keys, template.features),
+        keys = source.keys,
+        features = template.features,
         dependencies = template.dependencies,
         profile = profile,
         patch = source.patch

@@ -1,6 +1,6 @@
 //! Removes what a compilation has left in a slot. The next submission could include it, and read hidden tests or another student's code.
 //!
-//! The layout of the target folder is cargo's own business. So the slot records the programs that cargo reports, and finds all else by name.
+//! The slot records the programs that cargo reports, and finds all else by name.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -40,11 +40,25 @@ fn programs_in(slot: &Path) -> Result<BTreeSet<PathBuf>> {
     let list = slot.join(PROGRAMS);
     let mut all: BTreeSet<PathBuf> = if list.exists() { stored::read(&list, 1)? } else { BTreeSet::new() };
 
-    // Earlier releases recorded nothing, nor does a run that is killed. Their programs are here, as the only files without an ending.
-    let folder = Path::new("target/debug/deps");
-    let entries = fs::read_dir(slot.join(folder)).into_iter().flatten().flatten();
-    all.extend(entries.map(|entry| folder.join(entry.file_name())).filter(|path| path.extension().is_none()));
+    // A run that is killed records nothing, nor did earlier releases. `deps` has the outputs of an older handout's toolchain.
+    let mut folders = vec![slot.join("target/debug/deps")];
+    let builds = entries(&slot.join("target/debug/build")).flat_map(|package| entries(&package));
+    folders.extend(builds.map(|build| build.join("out")));
+
+    let programs = folders.iter().flat_map(|folder| entries(folder)).filter(|path| is_program(path));
+    all.extend(programs.filter_map(|path| Some(path.strip_prefix(slot).ok()?.to_owned())));
     Ok(all)
+}
+
+/// Returns whether a file among the compiler's outputs is a program, and no build script.
+fn is_program(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let is_executable = path.symlink_metadata().is_ok_and(|data| data.is_file() && data.mode() & 0o100 != 0);
+    is_executable && path.extension().is_none() && !name.replace('-', "_").starts_with("build_script_")
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
 fn forget(slot: &Path, packages: &[String]) -> Result<()> {
@@ -76,6 +90,8 @@ fn forget(slot: &Path, packages: &[String]) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
     use super::*;
     use crate::tree::Tree;
 
@@ -111,9 +127,16 @@ mod tests {
     }
 
     #[test]
-    fn so_are_those_of_an_earlier_release() {
-        let slot = slot(&["deps/part1-3", "deps/libecho-4.rlib"]);
+    fn so_are_those_that_nobody_has_recorded() {
+        let programs = ["build/echo/2/out/build_script_build", "build/echo/3/out/part1-3", "deps/part1-3"];
+        let others = ["build/echo/4/out/generated", "deps/libecho-4.rlib"];
+        let slot = slot(&[&programs[..], &others].concat());
+        for program in programs {
+            let path = slot.path().join("target/debug").join(program);
+            fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+        }
+
         forget(slot.path(), &[]).unwrap();
-        assert_eq!(left(slot.path()), ["deps/libecho-4.rlib"]);
+        assert_eq!(left(slot.path()), [programs[0], others[0], others[1]]);
     }
 }
