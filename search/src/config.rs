@@ -11,6 +11,7 @@ use framework::testing::{Outcome, Predicate, StepPredicate, Tracker, View, guard
 use crate::model::deadlock::PartialEnds;
 use crate::model::ignored::Ignored;
 use crate::model::persisting::Persisting;
+use crate::model::premises::Premises;
 use crate::model::state::State;
 use crate::settings::Settings;
 
@@ -33,6 +34,7 @@ pub(crate) struct Config {
     pub(crate) capacity: Option<Capacity>,
     pub(crate) crash_points: CrashPoints,
     pub(crate) persisting: Persisting,
+    pub(crate) premises: Premises,
 }
 
 /// A bound on the messages that each link holds; see [`Query::capacity`](crate::Query::capacity).
@@ -58,6 +60,7 @@ impl Config {
     /// are never goals. No goal and no prune holds while an `init` waits for a choice: predicates see its node as down, so that a
     /// property of all nodes may hold vacuously.
     pub(crate) fn new(settings: &Settings, starts: &[State], assumptions: &[Predicate]) -> Self {
+        let premises = Premises::watch(&settings.invariants);
         let mut settings = settings.clone();
         for assumption in assumptions {
             settings.invariants.iter_mut().for_each(|it| *it = restricted(it, assumption, true));
@@ -85,6 +88,7 @@ impl Config {
             capacity: None,
             persisting: Persisting::new(starts.first().map_or(&[], |start| &start.locals)),
             crash_points: starts.first().map_or(CrashPoints::All, |start| CrashPoints::on(start.links())),
+            premises,
             settings,
         }
     }

@@ -23,6 +23,6 @@ pub struct Tracked {
     pub lines: Vec<String>,
     /// The warnings about what it was meant to check, but never reached.
     pub warnings: Vec<String>,
-    /// What the user asked for and no state has shown, so that the search cannot pass.
+    /// A requested behavior that occurred in no state. It makes the search inconclusive.
     pub missed: Option<String>,
 }

@@ -11,6 +11,7 @@ pub(crate) mod ignored;
 pub(crate) mod observe;
 pub(crate) mod persisting;
 pub(crate) mod pool;
+pub(crate) mod premises;
 pub(crate) mod state;
 pub(crate) mod unserialized;
 pub(crate) mod zone;

@@ -4,6 +4,7 @@
 use tracefile::numbers::grouped;
 
 use super::obligation::Conclusion;
+use super::omission::Omission;
 use super::refusal::Feature;
 use super::report::Report;
 use super::{Query, Strategy};
@@ -36,6 +37,20 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
         (walks, Feature::Strategy(Strategy::Guided)),
     ];
     all.into_iter().filter_map(|(helps, feature)| helps.then_some(feature)).collect()
+}
+
+/// Says how to correct a mistake in the model, unless its warning does.
+fn remedy(objection: &Omission) -> Option<String> {
+    Some(match objection {
+        Omission::Vacuous(name) => format!(
+            "correct or remove `{name}`: it must read nodes that exist and change, and its premise must hold in some state"
+        ),
+        Omission::SkipsNode(name) => {
+            format!("make `{name}` count the nodes, so that it is false while one of them is down")
+        }
+        Omission::UnknownReceiver(_) => "correct the address, or add a node that has it".to_owned(),
+        _ => return None,
+    })
 }
 
 /// The way in which a user writes options.
@@ -93,14 +108,34 @@ impl Suggested {
 const GROWTH: u64 = 10;
 
 impl Query {
-    /// Returns what a user can do if a limit has left the query undecided or a goal out of reach, one line for each choice.
+    /// Returns what a user can do about a query that has no counterexample and does not pass, one line for each choice.
     #[doc(hidden)]
     pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
-        let is_open = matches!(report.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound);
-        if is_open && report.undecided.is_empty() { self.ways_further(report, syntax) } else { Vec::new() }
+        match report.conclusion {
+            Conclusion::Vacuous => report.objections.iter().find_map(remedy).into_iter().collect(),
+            Conclusion::GoalNotFound if self.may_miss_goal_without_crash(report) => {
+                let option = if syntax == Syntax::Flags { "--crashes 1" } else { ".crashes(1)" };
+                vec![format!("if only a crash should lead to the goal, use `{option}`")]
+            }
+            Conclusion::Undecided | Conclusion::GoalNotFound if report.undecided.is_empty() => {
+                self.ways_further(report, syntax)
+            }
+            _ => Vec::new(),
+        }
     }
 
-    /// Returns the same for any query that has reached a limit, even if that was accepted.
+    /// Returns whether nodes persist, and nothing but the lack of crashes has bounded the search. No crash is tried unasked then: a protocol
+    /// that finishes only after one would pass.
+    fn may_miss_goal_without_crash(&self, report: &Report) -> bool {
+        let is_pruned = report.omissions.iter().any(|omission| matches!(omission, Omission::Pruned(_)));
+        let is_whole = report.results.verdict == Verdict::Exhausted && !is_pruned;
+        is_whole
+            && self.implied_crash.is_some()
+            && report.omissions.contains(&Omission::Crashes(0))
+            && report.ledger.persisting.iter().any(|(_, persists)| *persists)
+    }
+
+    /// Returns the ways past a limit that a query has reached, even if that was accepted.
     #[doc(hidden)]
     pub fn ways_further(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         let may_resume = syntax == Syntax::Flags && self.disk.as_ref().is_some_and(Disk::has_progress);

@@ -18,6 +18,9 @@ use super::{Liveness, Query, Strategy};
 /// The number of the query's own system among drawn ones.
 pub(super) const OWN: usize = usize::MAX;
 
+/// The name of the obligation that the end states belong to.
+pub(super) const NO_DEADLOCK: &str = "no deadlock";
+
 /// The identity of an obligation. Names need not be unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Key {
@@ -130,7 +133,7 @@ impl Ledger {
             open(Kind::Invariant, number, name, None);
         }
         if query.settings.stuck.is_some() {
-            open(Kind::Deadlock, 0, "no deadlock", None);
+            open(Kind::Deadlock, 0, NO_DEADLOCK, None);
         }
         if let Some(name) = query.guidance.healing().map(|healing| healing.name()) {
             let heals = matches!(query.strategy, Strategy::Guided | Strategy::Auto);

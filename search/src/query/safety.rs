@@ -4,7 +4,6 @@ use std::any::TypeId;
 
 use framework::Address;
 use framework::sorted::SortedSet;
-use framework::testing::predicate::PremiseWatch;
 use framework::testing::{Links, Pace};
 
 use super::covered::Covered;
@@ -80,11 +79,10 @@ impl Run<'_> {
                 config.ignored = ignored.clone();
                 let sought = if is_lazy { &[] } else { self.query.sought() };
                 config.seek(sought, starts);
-                let watches = Vec::from_iter(settings.invariants.iter().map(PremiseWatch::new));
                 let (results, mut details) =
                     self.query.search(starts, &config, is_lazy.then_some("lazy"), pause)?;
                 details.witnesses = witnesses(sought, &details.remarks, &starts[0]);
-                seen = Some(self.see((settings, &config), starts, &watches, &results, details));
+                seen = Some(self.see((settings, &config), starts, &results, details));
                 Ok(results)
             })
         };
@@ -170,15 +168,13 @@ impl Run<'_> {
         &self,
         (settings, config): (&Settings, &Config),
         starts: &[State],
-        watches: &[PremiseWatch],
         results: &Results,
         details: Details,
     ) -> Seen {
         let start = &starts[0];
-        let premises = settings.invariants.iter().zip(watches);
-        let unmet =
-            premises.filter_map(|(it, watch)| Some((it.name().to_owned(), watch.unmet()?.to_owned())));
-        let unmet = unmet.collect();
+        // A premise that has held on weaker links may yet hold on the real ones.
+        let mut unmet = config.premises.unmet();
+        unmet.retain(|(name, _)| !details.remarks.unconfirmed.contains(name));
 
         let numbered = start.addresses().iter().copied().enumerate();
         let crashable =

@@ -7,6 +7,7 @@
 use framework::linearizability::Monitor;
 use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, View, guard};
 
+use super::ledger::NO_DEADLOCK;
 use super::{Liveness, Query};
 use crate::model::state::State;
 use crate::model::state::all_up::AllUp;
@@ -73,6 +74,9 @@ pub(super) fn mismatches(query: &Query, start: &State) -> Vec<(String, String)> 
         |name: &str, found: Vec<String>| all.extend(found.into_iter().map(|it| (name.to_owned(), it)));
     for predicate in query.settings.invariants.iter().chain(query.goals()) {
         add(predicate.name(), of_predicate(predicate));
+    }
+    for end in query.settings.stuck.iter().flatten() {
+        add(NO_DEADLOCK, of_predicate(end));
     }
     for invariant in &query.settings.step_invariants {
         add(invariant.name(), invariant.mismatches(&nodes));

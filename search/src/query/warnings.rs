@@ -2,6 +2,7 @@
 
 use framework::sorted::SortedSet;
 
+use super::ledger::NO_DEADLOCK;
 use super::omission::Omission;
 use super::{Query, vacuity};
 use crate::config::Config;
@@ -50,7 +51,8 @@ impl Warnings {
         }
 
         for (name, mismatch) in vacuity::mismatches(query, start) {
-            let reason = format!("`{name}` asks for {mismatch}");
+            let subject = if name == NO_DEADLOCK { "an end state".to_owned() } else { format!("`{name}`") };
+            let reason = format!("{subject} asks for {mismatch}");
             self.explain(Omission::Vacuous(name), reason);
         }
     }

@@ -26,22 +26,44 @@ impl Premise {
             self.held.fetch_max(watches, Relaxed);
         }
     }
+
+    /// Returns the number of the new watch.
+    fn begin_watch(&self) -> u64 {
+        self.watches.fetch_add(1, Relaxed) + 1
+    }
+
+    fn has_held_since(&self, watch: u64) -> bool {
+        self.held.load(Relaxed) >= watch
+    }
 }
 
-/// The premises of a predicate, from some moment on.
+/// The premises of a predicate that have not held since some moment.
 #[derive(Debug)]
 pub struct PremiseWatch(Vec<(Arc<Premise>, u64)>);
 
 impl PremiseWatch {
     /// Begins to watch a predicate that is an implication, or a conjunction with some.
     pub fn new(predicate: &Predicate) -> Self {
-        let begin = |premise: &Arc<Premise>| (Arc::clone(premise), premise.watches.fetch_add(1, Relaxed) + 1);
-        Self(predicate.0.premises.iter().map(begin).collect())
+        Self(
+            predicate.0.premises.iter().map(|premise| (Arc::clone(premise), premise.begin_watch())).collect(),
+        )
     }
 
-    /// Returns the name of a premise that has not held since.
+    /// Ignores the premises that hold from now until [`resume`](Self::resume).
+    pub fn pause(&mut self) {
+        self.0.retain(|(premise, watch)| !premise.has_held_since(*watch));
+    }
+
+    /// Watches again after a [`pause`](Self::pause).
+    pub fn resume(&mut self) {
+        for (premise, watch) in &mut self.0 {
+            *watch = premise.begin_watch();
+        }
+    }
+
+    /// Returns the name of a premise that has not held.
     pub fn unmet(&self) -> Option<&str> {
-        let unmet = self.0.iter().find(|(premise, watch)| premise.held.load(Relaxed) < *watch);
+        let unmet = self.0.iter().find(|(premise, watch)| !premise.has_held_since(*watch));
         unmet.map(|(premise, _)| premise.name.as_str())
     }
 }

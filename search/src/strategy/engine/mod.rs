@@ -197,7 +197,7 @@ impl<'s> Engine<'s> {
     /// Computes steps, as [`Space::resolve`]. All processes compute the same ones, and must get the same results.
     pub(crate) fn resolve(&mut self, misses: &[Miss], peers: &Peers) -> Result<Vec<Fault>, Lost> {
         let resolved = self.resolve_within(misses, peers, &Limits::default())?;
-        Ok(resolved.expect("there are no limits to reach"))
+        Ok(resolved.expect("only a limit stops it early"))
     }
 
     /// The same, unless a limit is reached first in any process. Then the search must end with that verdict.

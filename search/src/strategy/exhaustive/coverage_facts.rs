@@ -29,7 +29,11 @@ pub(super) fn of(engine: &Engine<'_>, start: &State) -> CoverageFacts {
     let Engine { settings, space, properties, pruned, starts, .. } = engine;
     let mut all = CoverageFacts::new();
 
-    let applies = |number: &usize| !properties.is_vacuous(*number, space, &starts[0]);
+    let unmet = settings.premises.unmet();
+    let applies = |number: &usize| {
+        let name = settings.invariants[*number].name();
+        !properties.is_vacuous(*number, space, &starts[0]) && unmet.iter().all(|(other, _)| other != name)
+    };
     all.extend((0..settings.invariants.len()).filter(applies).map(CoverageFact::InvariantApplies));
     all.extend((0..pruned.len()).filter(|number| pruned[*number] > 0).map(CoverageFact::PruneCuts));
 

@@ -6,7 +6,7 @@
 //!
 //! The coverage must be that of the real links: an invariant that applies only after a lost message is vacuous on reliable ones. The proof
 //! has seen at least what can really happen, and the real search at most that. So the real search continues until both agree. If it is
-//! exhausted first, it becomes the result. If it gives up, nobody knows, and the report says so.
+//! exhausted first, it becomes the result. If it reaches its limit first, the report says that the coverage is unconfirmed.
 
 use std::time::Instant;
 
@@ -231,7 +231,7 @@ impl<'s> WeakerSearches<'s> {
         let search = &mut self.running[place];
         let before = search.size.work;
         let begun = Instant::now();
-        let round = search.advance(limit);
+        let round = self.settings.premises.ignoring(|| search.advance(limit));
         let work = search.size.work - before;
 
         match round {

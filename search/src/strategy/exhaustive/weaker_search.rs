@@ -82,7 +82,9 @@ impl WeakerSearch {
     /// Returns `None` if the system has no thread for it.
     pub(super) fn start(weaker: &WeakerSearches<'_>, weakening: Weakening) -> Option<Self> {
         let starts = weaker.starts.to_vec();
-        let settings = weaker.settings.with(Settings { symmetry: false, ..Settings::clone(weaker.settings) });
+        let mut settings =
+            weaker.settings.with(Settings { symmetry: false, ..Settings::clone(weaker.settings) });
+        settings.premises = settings.premises.anew();
         let WeakerSearches { begun, examines_pauses, .. } = *weaker;
 
         let search = Coroutine::start("weaker-links", move |report| {

@@ -23,12 +23,12 @@ pub(super) fn can_choose_pace(names: Names) -> bool {
     names != Names::Titled
 }
 
-/// Returns whether a search had no property about progress to check.
-pub(super) fn is_of_safety_only(report: &Report) -> bool {
-    let mut asked =
-        report.obligations.iter().filter(|it| it.kind != Kind::Healing || it.status != Status::LeftOut);
-    !asked.any(|it| {
-        matches!(it.kind, Kind::Deadlock | Kind::CanFinish | Kind::Livelock | Kind::Liveness | Kind::Healing)
+/// Returns whether a search had a property about the executions that never stop.
+pub(super) fn has_liveness(report: &Report) -> bool {
+    report.obligations.iter().any(|it| match it.kind {
+        Kind::CanFinish | Kind::Livelock | Kind::Liveness => true,
+        Kind::Healing => it.status != Status::LeftOut,
+        _ => false,
     })
 }
 
@@ -290,8 +290,11 @@ impl<'a> Scope<'a> {
             }
         }
         unchecked.extend(Omission::phrases(others));
-        if self.extent == Extent::All && is_of_safety_only(self.report) {
-            unchecked.push("deadlock and liveness".to_owned());
+        if self.extent == Extent::All && !has_liveness(self.report) {
+            let has_deadlock = self.own().any(|it| it.kind == Kind::Deadlock);
+            let progress =
+                if has_deadlock { "progress in executions that never stop" } else { "deadlock and liveness" };
+            unchecked.push(progress.to_owned());
         }
         if let Some(drift) = self.job.setup.scenario.system.drift() {
             unchecked.push(format!("clock drift beyond {drift}"));

@@ -6,7 +6,7 @@ use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 use trace::titles::Names;
 
-use super::scope::{PAUSES, Scope, can_choose_pace, is_of_safety_only, listed_briefly};
+use super::scope::{PAUSES, Scope, can_choose_pace, has_liveness, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -124,7 +124,7 @@ impl Job {
 
         let mut steps = Vec::new();
         let has_goal = report.obligations.iter().any(|it| it.kind == ObligationKind::Goal);
-        if has_goal && is_of_safety_only(report) {
+        if has_goal && !has_liveness(report) {
             steps.push("if every run must reach the goal, check that with `--livelock`".to_owned());
         }
         if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {

@@ -246,6 +246,20 @@ fn auto_gives_a_strict_check_the_same_verdict() {
 }
 
 #[test]
+fn a_premise_must_hold_on_the_real_links() {
+    let has_reported = Predicate::for_each("reported", |_, it: &Follower| it.has_reported.into());
+    let has_begun = Predicate::for_each("begun", |_, it: &Follower| (it.last > 0).into());
+    let model = |surprise| streams(4, surprise, Reaction::Report).node(REPAIRER, Repairer::default());
+    let check = |model: Model| Check::new(model.invariant(has_reported.implies(&has_begun))).auto();
+
+    assert!(concludes(Vacuous, check(model(Surprise::Gap))).contains("`reported` never holds"));
+    concludes(Passed, check(model(Surprise::Entry(9))));
+
+    let endless = model(Surprise::Gap).node(Address::server(5), Stream { entries: 1, retries: true });
+    assert!(concludes(Passed, check(endless).max_states(50_000)).contains("it applied only on weaker links"));
+}
+
+#[test]
 fn an_endless_system_keeps_its_proof_with_a_doubt_about_what_only_weaker_links_show() {
     let model = repaired(Surprise::Gap).node(Address::server(5), Stream { entries: 1, retries: true });
     let check = Check::new(model).auto().max_states(50_000);
