@@ -62,8 +62,8 @@ impl Config {
     pub(crate) fn new(settings: &Settings, starts: &[State], assumptions: &[Predicate]) -> Self {
         let premises = Premises::watch(&settings.invariants);
         let mut settings = settings.clone();
+        settings.invariants.iter_mut().for_each(|it| *it = assuming(it, assumptions));
         for assumption in assumptions {
-            settings.invariants.iter_mut().for_each(|it| *it = restricted(it, assumption, true));
             settings.step_invariants.iter_mut().for_each(|it| *it = restricted_step(it, assumption));
             settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, assumption, false));
         }
@@ -125,6 +125,22 @@ impl Deref for Config {
     fn deref(&self) -> &Settings {
         &self.settings
     }
+}
+
+/// Returns an invariant that holds wherever an assumption fails.
+fn assuming(invariant: &Predicate, assumptions: &[Predicate]) -> Predicate {
+    if assumptions.is_empty() || !invariant.has_premise() {
+        return assumptions
+            .iter()
+            .fold(invariant.clone(), |it, assumption| restricted(&it, assumption, true));
+    }
+
+    // The assumptions come first, since a premise counts as met wherever it is evaluated and holds.
+    let (inner, assumptions) = (invariant.clone(), assumptions.to_vec());
+    Predicate::new(invariant.name(), move |view| {
+        let is_checked = assumptions.iter().all(|assumption| assumption.check(view).is_ok());
+        if is_checked { inner.check(view) } else { true.into() }
+    })
 }
 
 /// Returns a predicate that has the value `harmless` wherever `condition` fails.

@@ -256,8 +256,7 @@ impl Run<'_> {
             bounds.push(doubt);
         }
         for (name, premise) in &seen.unmet {
-            let never = if results.coverage.exhausted { "never holds" } else { "holds in no checked state" };
-            let reason = format!("`{premise}` {never}, so `{name}` decides nothing");
+            let reason = format!("`{premise}` holds in no checked state, so `{name}` decides nothing");
             ledger.warnings.explain(Omission::Vacuous(name.clone()), reason);
         }
         if let Some(Dropped { names, reason }) = &seen.details.dropped {

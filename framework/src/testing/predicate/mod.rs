@@ -358,6 +358,12 @@ impl Predicate {
         self
     }
 
+    /// Returns whether it is an [implication](Self::implies), or a conjunction with one.
+    #[doc(hidden)]
+    pub fn has_premise(&self) -> bool {
+        !self.0.premises.is_empty()
+    }
+
     /// Notes the premises on which a new predicate depends.
     fn assuming(mut self, premises: Vec<Arc<Premise>>) -> Self {
         Arc::get_mut(&mut self.0).expect("a new predicate is not shared").premises = premises;

@@ -252,7 +252,7 @@ fn a_premise_must_hold_on_the_real_links() {
     let model = |surprise| streams(4, surprise, Reaction::Report).node(REPAIRER, Repairer::default());
     let check = |model: Model| Check::new(model.invariant(has_reported.implies(&has_begun))).auto();
 
-    assert!(concludes(Vacuous, check(model(Surprise::Gap))).contains("`reported` never holds"));
+    assert!(concludes(Vacuous, check(model(Surprise::Gap))).contains("`reported` holds in no checked state"));
     concludes(Passed, check(model(Surprise::Entry(9))));
 
     let endless = model(Surprise::Gap).node(Address::server(5), Stream { entries: 1, retries: true });
