@@ -50,11 +50,12 @@ fn programs_in(slot: &Path) -> Result<BTreeSet<PathBuf>> {
     Ok(all)
 }
 
-/// Returns whether a file among the compiler's outputs is a program, and no build script.
+/// Returns whether a file among the compiler's outputs is a program, and no build script. A linker that is killed leaves one that is not yet
+/// executable, so this goes by the name: a program has no ending, and the compiler lists its sources beside it.
 fn is_program(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let is_executable = path.symlink_metadata().is_ok_and(|data| data.is_file() && data.mode() & 0o100 != 0);
-    is_executable && path.extension().is_none() && !name.replace('-', "_").starts_with("build_script_")
+    let is_build_script = name.replace('-', "_").starts_with("build_script_");
+    path.extension().is_none() && path.with_extension("d").exists() && !is_build_script
 }
 
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
@@ -90,8 +91,6 @@ fn forget(slot: &Path, packages: &[String]) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
-
     use super::*;
     use crate::tree::Tree;
 
@@ -128,15 +127,17 @@ mod tests {
 
     #[test]
     fn so_are_those_that_nobody_has_recorded() {
-        let programs = ["build/echo/2/out/build_script_build", "build/echo/3/out/part1-3", "deps/part1-3"];
-        let others = ["build/echo/4/out/generated", "deps/libecho-4.rlib"];
-        let slot = slot(&[&programs[..], &others].concat());
-        for program in programs {
-            let path = slot.path().join("target/debug").join(program);
-            fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
-        }
+        let kept = [
+            "build/echo/2/out/build_script_build",
+            "build/echo/2/out/build_script_build.d",
+            "build/echo/3/out/part1-3.d",
+            "build/echo/4/out/generated",
+            "deps/libecho-4.rlib",
+            "deps/part1-3.d",
+        ];
+        let slot = slot(&[&kept[..], &["build/echo/3/out/part1-3", "deps/part1-3"]].concat());
 
         forget(slot.path(), &[]).unwrap();
-        assert_eq!(left(slot.path()), [programs[0], others[0], others[1]]);
+        assert_eq!(left(slot.path()), kept);
     }
 }
