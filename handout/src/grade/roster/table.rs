@@ -118,7 +118,7 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
 impl Table {
     /// Finds the delimiter and the header: those that give the most columns that identify students.
     pub(super) fn parse(text: &str) -> Result<Self> {
-        let candidates = [b',', b';', b'\t', b'|'].into_iter().flat_map(|delimiter| {
+        let candidates = (*b",;\t|").into_iter().flat_map(|delimiter| {
             records(text, delimiter).take(MOST_TITLE_ROWS).enumerate().map(move |(at, row)| {
                 let is_heading =
                     |cell: &&String| !cell.contains(['@', ',', ';', '\t']) && Role::of(cell).identifies();

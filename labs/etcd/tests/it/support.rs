@@ -4,24 +4,21 @@ use etcd::predicates::invariants;
 use etcd::{EtcdServer, Replica, system};
 use etcd_raft::{Design, ELECTION_TIMEOUT, Inspect, Options, Role};
 use etcd_store::{AmoCommand, KvCommand, KvParser, KvWorkload};
+use framework::Address;
 use framework::testing::{Predicate, Workload};
-use framework::{Address, Node};
 use search::{Results, Settings, State, Verdict, bfs};
 
 use crate::designs::VariantServer;
 
-/// The messages of the other designs.
-type Message = <VariantServer as Node>::Message;
-
 impl Replica for VariantServer {
-    fn request(command: AmoCommand<KvCommand>) -> Message {
-        Message::Request(command)
+    fn request(command: AmoCommand<KvCommand>) -> Self::Message {
+        Self::Message::Request(command)
     }
 
-    fn admit(&self, admin: Address, message: Message) -> Option<Message> {
+    fn admit(&self, admin: Address, message: Self::Message) -> Option<Self::Message> {
         match message {
-            Message::AdminReply(proposal) => {
-                etcd::members::compare(self, proposal).map(|request| Message::Admin { admin, request })
+            Self::Message::AdminReply(proposal) => {
+                etcd::members::compare(self, proposal).map(|request| Self::Message::Admin { admin, request })
             }
             other => Some(other),
         }
