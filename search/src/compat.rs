@@ -148,6 +148,7 @@ fn ask(
 ) -> (Results, Answers) {
     let questions = Questions {
         stuck: None,
+        end: None,
         properties: &[property],
         losses: 0,
         max_handler_calls,

@@ -40,8 +40,11 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
 }
 
 /// Says how to correct a mistake in the model, unless its warning does.
-fn remedy(objection: &Omission) -> Option<String> {
+fn remedy(objection: &Omission, report: &Report) -> Option<String> {
     Some(match objection {
+        Omission::Vacuous(_) if report.ledger.warnings.explains(objection) => {
+            "correct or remove that property; the warning says what is wrong with it".to_owned()
+        }
         Omission::Vacuous(name) => format!(
             "correct or remove `{name}`: it must read nodes that exist and change, and its premise must hold in some state"
         ),
@@ -112,7 +115,7 @@ impl Query {
     #[doc(hidden)]
     pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         match report.conclusion {
-            Conclusion::Vacuous => report.objections.iter().find_map(remedy).into_iter().collect(),
+            Conclusion::Vacuous => Vec::from_iter(report.objections.iter().find_map(|it| remedy(it, report))),
             Conclusion::GoalNotFound if self.may_miss_goal_without_crash(report) => {
                 let option = if syntax == Syntax::Flags { "--crashes 1" } else { ".crashes(1)" };
                 vec![format!("if only a crash should lead to the goal, use `{option}`")]

@@ -302,6 +302,9 @@ impl Ledger {
         all.extend(idle.map(|(action, _)| Omission::NeverHappened(action.clone())));
         // Each kind of links allows all that the later ones do.
         all.extend(self.links.last().copied().filter(|links| links.consume()).map(Omission::Links));
+        if self.links.iter().all(|links| !links.may_lose()) {
+            all.retain(|omission| !matches!(omission, Omission::Losses(_)));
+        }
         all.extend(self.warnings.partial_ends().map(Omission::AmbiguousEnd));
         if self.has_drawn_liveness {
             all.push(Omission::DrawnLiveness);

@@ -106,6 +106,7 @@ impl Run<'_> {
 
         let questions = Questions {
             stuck,
+            end: query.end.as_ref().filter(|_| query.is_rigorous),
             properties: &properties,
             losses: query.losses.unwrap_or(0),
             max_handler_calls: query.calls(),

@@ -165,6 +165,8 @@ pub struct Query {
     pub assumptions: Vec<Predicate>,
     /// The numbers of the liveness properties that the system [requires](Self::require).
     required: Vec<usize>,
+    /// The end states that it requires.
+    end: Option<Predicate>,
     /// Whether it has the standards of `Check` and the command, which a graded stage lacks. Then a [suspicious](crate::Omission::is_suspicious)
     /// omission prevents a pass, a sampled healing property needs [`accept_bound`](Self::accept_bound), and a property that sees sends gets
     /// every crash point.
@@ -225,6 +227,7 @@ impl Query {
     /// and the query [accepts bounds](Self::accept_bound).
     pub fn require(&mut self, requirements: &Requirements) {
         self.assumptions.extend_from_slice(&requirements.assumptions);
+        self.end.clone_from(&requirements.end);
 
         let first = self.liveness.len();
         for (trigger, response) in &requirements.leads_to {

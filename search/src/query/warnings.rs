@@ -27,6 +27,10 @@ impl Warnings {
         self.reasons.insert((omission, reason));
     }
 
+    pub(super) fn explains(&self, omission: &Omission) -> bool {
+        self.reasons.iter().any(|(explained, _)| explained == omission)
+    }
+
     pub(super) fn merge(&mut self, other: Self) {
         self.setup.extend(other.setup);
         self.reasons.extend(other.reasons);

@@ -488,7 +488,7 @@ impl Predicate {
     #[must_use]
     pub fn implies(&self, other: &Self) -> Self {
         let premise = Arc::new(Premise::new(self.name()));
-        let premises = vec![Arc::clone(&premise)];
+        let premises = [&[Arc::clone(&premise)], &other.0.premises[..]].concat();
 
         let inner = self.clone();
         let watched = Self::new(self.name(), move |view| {

@@ -74,9 +74,19 @@ impl Graph<'_> {
 }
 
 impl Checker<'_> {
-    /// Looks for a deadlock: a state that cannot move, and in which none of `ends` holds.
-    pub(super) fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
-        let rests = self.graph.at_rest(Movement::OfSystem);
+    /// Looks for a deadlock: a state that cannot move, and in which none of `ends` holds. Then it looks for a run that
+    /// [never reaches](Self::never_ends) the `stated` end.
+    pub(super) fn deadlock(
+        &mut self,
+        ends: &[Predicate],
+        stated: Option<&Predicate>,
+    ) -> Result<Answer, Ending> {
+        let is_still = self.graph.at_rest(Movement::OfSystem);
+        let mut rests = is_still.clone();
+        for state in self.graph.idle_retries() {
+            rests[state as usize] = true;
+        }
+
         let held_up = self.graph.held_up();
         let mut prevented = None;
         let mut blocked = self.graph.halted();
@@ -89,7 +99,10 @@ impl Checker<'_> {
             }
 
             if rests[state as usize] {
-                let (trace, remarks, _) = self.graph.way_into(self.starts, state);
+                let (trace, mut remarks, _) = self.graph.way_into(self.starts, state);
+                if !is_still[state as usize] {
+                    remarks.push("timers keep sending messages, but those change no node".to_owned());
+                }
                 let outcome = self.graph.outcome(state, &|view| deadlock::unmet_ends(ends, view), remarks);
                 let (space, ids) = (self.graph.space(), self.graph.ids(state));
                 let outcome =
@@ -102,6 +115,12 @@ impl Checker<'_> {
             if overflow.is_none() && self.graph.certain(state).any(is_excluded) {
                 prevented.get_or_insert(state);
             }
+        }
+
+        if let Some(end) = stated
+            && self.never_ends(end)?
+        {
+            return Ok(Answer::Violated);
         }
 
         Ok(match prevented {

@@ -12,6 +12,7 @@ mod confirm;
 mod deadlock;
 mod debts;
 mod dive;
+mod endless;
 mod explain;
 mod fairness;
 mod graph;
@@ -91,6 +92,8 @@ impl Liveness {
 pub(crate) struct Questions<'a> {
     /// See [`Settings::stuck`].
     pub(crate) stuck: Option<&'a [Predicate]>,
+    /// The end states that the system itself states. Its timers must not keep it running where they are out of reach.
+    pub(crate) end: Option<&'a Predicate>,
     pub(crate) properties: &'a [Liveness],
     /// See [`Query::losses`](crate::Query::losses).
     pub(crate) losses: u16,
@@ -348,7 +351,7 @@ impl Checker<'_> {
             return Err(Ending::Verdict(Verdict::Refused { reason: NO_INIT.to_owned() }, None));
         }
         if let Some(ends) = questions.stuck {
-            self.answers.deadlock = Some(self.deadlock(ends)?);
+            self.answers.deadlock = Some(self.deadlock(ends, questions.end)?);
         }
         for property in questions.properties {
             if self.counterexample.is_some() {
