@@ -627,10 +627,6 @@ mod tests {
         ] {
             assert_eq!(check(admin), Ok(()), "{admin}");
         }
-
-        let mut alone = LabOptions { servers: Some(1), ..options() };
-        alone.own.insert("admin".to_owned(), "TRANSFER:1".to_owned());
-        assert!(Raft.check_request(&alone).is_err_and(|refusal| refusal.contains("the only voter")));
     }
 
     #[test]

@@ -85,11 +85,6 @@ fn obstacle(command: &AdminCommand, all: &[AdminCommand], members: &Servers) -> 
         TransferLeadership(server) if !groups.iter().any(|group| group.contains(server)) => {
             Some(format!("{server} is never a voter, so it cannot become leader"))
         }
-        TransferLeadership(server)
-            if groups.iter().all(|group| group.len() == 1 && group.contains(server)) =>
-        {
-            Some(format!("{server} is the only voter, so no other leader can hand over to it"))
-        }
         AddLearner(server) if groups.iter().all(|group| group.contains(server)) => {
             Some(format!("{server} is always a voter, so it cannot become a learner"))
         }
