@@ -226,6 +226,7 @@ struct Link {
 }
 
 impl Link {
+    #[expect(clippy::result_large_err, reason = "openraft chooses the type of its errors")]
     async fn reach<E: Error>(&self, last_entry: Option<u64>) -> Reply<Raft<Types>, E> {
         let route = (self.cluster.0.lock().unwrap().route)(Rpc { from: self.from, to: self.to, last_entry });
         match route {
