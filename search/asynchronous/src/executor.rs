@@ -22,8 +22,8 @@ use crate::time::{self, Loops, advance, synchronize};
 /// The time after which a node is taken to have no timers. tokio does not reveal its next deadline.
 const HORIZON: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// The time that each input takes. tokio rounds deadlines up to whole milliseconds and jumps by whole milliseconds, so with this fraction the
-/// clock has always passed a deadline when its timer fires.
+/// The time that each input takes. tokio rounds deadlines up to whole milliseconds and the clock jumps by whole milliseconds, so with this
+/// fraction it has always passed a deadline when its timer fires.
 const MOMENT: Duration = Duration::from_nanos(1_001);
 
 /// The resolution of tokio's timers.
@@ -112,6 +112,8 @@ struct Run {
     /// The number of blocking closures at its beginning, and the time that has passed beside them.
     closures: usize,
     stepped: Duration,
+    /// The time at which the runtime last parked.
+    parked_at: Option<Instant>,
     /// The first panic; later ones are mostly its consequences.
     panic: Option<Panic>,
     is_over: bool,
@@ -176,6 +178,17 @@ impl Run {
             self.stepped += step;
             advance(step);
         }
+        self.parked_at = Some(Instant::now());
+    }
+
+    /// Completes a jump to whole milliseconds. Since 1.55, tokio stops at the very deadline, which a real clock has always passed.
+    fn after_park(&mut self) {
+        let jump = self.parked_at.take().map_or(Duration::ZERO, |then| then.elapsed());
+        let whole = Duration::from_millis(jump.as_nanos().div_ceil(MILLISECOND.as_nanos()) as u64);
+        synchronize();
+        if whole > jump {
+            time::pass(whole - jump);
+        }
     }
 }
 
@@ -209,7 +222,7 @@ impl Executor {
         has_output: impl Fn() -> bool + Send + Sync + 'static,
     ) -> Self {
         let run = Arc::<Mutex<Run>>::default();
-        let [polled, parked] = [&run; 2].map(Arc::clone);
+        let [polled, parked, unparked] = [&run; 3].map(Arc::clone);
         let stays_paused = Arc::clone(&sets_clock);
         let mut builder = Builder::new_current_thread();
         let gate = Gate::install(&mut builder);
@@ -224,7 +237,7 @@ impl Executor {
             )
             .on_after_task_poll(move |task| lock(&polled).after_poll(task))
             .on_thread_park(move || lock(&parked).before_park(&has_output))
-            .on_thread_unpark(synchronize)
+            .on_thread_unpark(move || lock(&unparked).after_park())
             .build_local(LocalOptions::default())
             .expect("a runtime without I/O needs no resources");
         let started = {

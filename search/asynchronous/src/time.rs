@@ -59,6 +59,15 @@ pub(crate) fn advance(time: Duration) {
     synchronize();
 }
 
+/// Advances the clock between two polls. The tasks of an isolated node may take time, and after [`advance`] the timers that become due
+/// meanwhile would fire in the same event. So its clock follows `std::time` instead.
+pub(crate) fn pass(time: Duration) {
+    let Some(environment) = Environment::current() else { return advance(time) };
+    release();
+    isolation::advance_to(environment.now() + time);
+    pause();
+}
+
 /// Makes a paused clock catch up with `std::time`.
 fn follow(time: Duration) {
     if !IS_RELEASED.get() {
