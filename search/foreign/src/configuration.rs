@@ -137,10 +137,15 @@ fn has_hash_table(value: &dyn Debug) -> bool {
     stacks.of_several_entries.iter().map(Backtrace::to_string).any(|stack| {
         // The outer frames are those of the caller, which may be iterating over a table of its own.
         let (printing, _) = stack.rsplit_once("core::fmt::write").unwrap_or_default();
-        let innermost = printing
-            .lines()
-            .find(|line| line.contains("::collections::") || line.contains("src/collections/"));
-        innermost
-            .is_some_and(|line| line.contains("collections::hash::") || line.contains("collections/hash/"))
+        // A symbol also names its type arguments, so only its beginning counts.
+        let is_collection = |line: &&str| {
+            [": <std::collections::", ": <alloc::collections::", "src/collections/"]
+                .iter()
+                .any(|it| line.contains(it))
+        };
+        let innermost = printing.lines().find(is_collection);
+        innermost.is_some_and(|line| {
+            line.contains(": <std::collections::hash::") || line.contains("collections/hash/")
+        })
     })
 }
