@@ -323,8 +323,10 @@ impl Comparison<'_> {
         };
         let begin = trace.events.len() - round;
         let events: Vec<Event> = trace.events[begin..].iter().map(Event::of).collect();
+        // In a deadlock, timers may still change their order.
+        let is_idle = |step: &Step| if round == 0 { !step.moves } else { !step.changes };
         let usable =
-            |step: &Step| !step.changes || step.event.node >= FIRST_CLIENT || events.contains(&step.event);
+            |step: &Step| is_idle(step) || step.event.node >= FIRST_CLIENT || events.contains(&step.event);
         let mut cycles = judge.counterexamples(property, goal, &usable);
         cycles.retain(|cycle| cycle.iter().any(is_end));
         assert!(!cycles.is_empty(), "the round is not fair, or reaches the goal");
