@@ -137,7 +137,12 @@ fn a_newcomer_implements_lab_0() {
 
     // Graded on a clean handout, as `grade` does with a class.
     let out = repository().join(".graded/sample");
-    let _not_there = fs::remove_file(out.join("log.jsonl"));
+    // Only the builds of earlier gradings stay.
+    for entry in fs::read_dir(&out).into_iter().flatten().map(Result::unwrap) {
+        if entry.file_name() != ".work" {
+            fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path())).unwrap();
+        }
+    }
     let line = format!("grade COPY/submission.zip --handout COPY/../clean --out {}", out.display());
     // A teaching assistant's machine lacks the handout's crates, and needs a network only once.
     let grade = |is_offline: bool| {
