@@ -83,6 +83,7 @@ struct Link {
 type Reply<T, E = RaftError<u64>> = Result<T, RPCError<u64, EmptyNode, E>>;
 
 impl Link {
+    #[expect(clippy::result_large_err, reason = "openraft chooses the type of its errors")]
     async fn ask<E: Error>(&self, request: Request) -> Reply<Response, E> {
         Ok(self.io.rpc(address(self.peer), request).await.map_err(|error| Unreachable::new(&error))?)
     }
