@@ -39,7 +39,9 @@ pub(super) fn compiles(handout: &NewHandout, place: &Place) -> Result<Outcome> {
     if !ended.success() {
         bail!("{}", ended.stderr_tail(40));
     }
-    if fs::read_dir(home.path().join("registry")).is_ok_and(|mut entries| entries.next().is_some()) {
+    // Cargo always creates that folder, with a tag in it.
+    if fs::read_dir(home.path().join("registry")).into_iter().flatten().flatten().any(|it| it.path().is_dir())
+    {
         bail!("cargo used a registry although everything is in `vendor`");
     }
     Ok(Outcome::Compiles)
