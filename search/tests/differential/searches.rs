@@ -227,11 +227,10 @@ impl<'a> Comparison<'a> {
             let ends = results.trace.as_ref().map(|trace| self.case.follow(trace).1).unwrap_or_default();
             ends.iter().any(|end| !self.case.graph.stands_still(*end))
         };
-        // The depth of the search for liveness counts no choices, so it may get further than the levels of a plain search.
-        let gets_further = !query.reduce
-            && self.question.max_depth.is_some()
-            && self.case.has(Choices)
-            && self.answer.findings.is_empty();
+        // The search for liveness counts no choices as depth or as states, so within a limit it may get further than a plain one.
+        let is_limited = matches!(search, Search::WithBudget(_))
+            || self.question.max_depth.is_some() && self.answer.findings.is_empty();
+        let gets_further = is_limited && !query.reduce && self.case.has(Choices);
         let has_other_steps = self.case.has(Duplicating) || self.case.setup.crashes > 0 || gets_further;
         let mut searches = alone.earlier.iter().chain([&alone.results]);
         if searches.any(|results| is_of_liveness(results) && (has_other_steps || only_reorders(results))) {
