@@ -1,5 +1,6 @@
 //! The commands of `cargo handout` and their options.
 
+use std::convert::Infallible;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -14,16 +15,15 @@ use crate::check;
 use crate::checker;
 use crate::console::{count, note, say};
 use crate::generate::{self, Target};
-use crate::grade::{self, Shard};
+use crate::grade;
 use crate::gradescope;
 use crate::mutants::Mutants;
 use crate::new_lab;
 use crate::patched::Filter;
 use crate::sandbox::jail;
 use crate::steps;
-use crate::update;
 
-/// Generates, validates and updates handouts, and grades submissions.
+/// Generates and validates handouts, and grades submissions.
 #[derive(Debug, Parser)]
 #[command(name = "cargo handout", bin_name = "cargo handout", version, max_term_width = 100)]
 struct Cli {
@@ -38,12 +38,9 @@ enum Command {
     Bugs(Bugs),
     Steps(Steps),
     Mutants(Mutants),
-    Grade(Box<Grade>),
-    Mark(Mark),
-    Regrade(grade::Regrade),
+    Grade(Box<grade::Grade>),
     Replay(grade::Replay),
     Gradescope(Gradescope),
-    Update(Update),
     NewLab(NewLab),
     Checker(Checker),
     /// Runs a program in a sandbox; `grade` starts it
@@ -144,12 +141,12 @@ struct Bugs {
     /// The repository [default: the one this program was built in]
     #[arg(long, value_name = "DIR")]
     source: Option<PathBuf>,
-    /// Only the bugs of this suite: `3` for `part3`, or its name
-    #[arg(long, value_name = "N")]
-    part: Option<String>,
-    /// Only the bugs of this lab
-    #[arg(long)]
-    lab: Option<String>,
+    /// Only the bugs of these suites: `3` for `part3`, or its name
+    #[arg(long, value_name = "SUITE,…", value_delimiter = ',', value_parser = suite_name)]
+    suites: Vec<String>,
+    /// Only the bugs of these labs
+    #[arg(long, value_name = "LAB,…", value_delimiter = ',')]
+    labs: Vec<String>,
     /// Only this number of them, chosen by the seed
     #[arg(long, value_name = "N")]
     sample: Option<usize>,
@@ -194,12 +191,12 @@ struct Steps {
     /// The repository [default: the one this program was built in]
     #[arg(long, value_name = "DIR")]
     source: Option<PathBuf>,
-    /// Only the steps of this suite: `3` for `part3`, or its name
-    #[arg(long, value_name = "N")]
-    part: Option<String>,
-    /// Only the steps of this lab
-    #[arg(long)]
-    lab: Option<String>,
+    /// Only the steps of these suites: `3` for `part3`, or its name
+    #[arg(long, value_name = "SUITE,…", value_delimiter = ',', value_parser = suite_name)]
+    suites: Vec<String>,
+    /// Only the steps of these labs
+    #[arg(long, value_name = "LAB,…", value_delimiter = ',')]
+    labs: Vec<String>,
     /// Only this number of them, chosen by the seed
     #[arg(long, value_name = "N")]
     sample: Option<usize>,
@@ -212,127 +209,6 @@ struct Steps {
     /// Only these steps
     #[arg(value_name = "STEP")]
     names: Vec<String>,
-}
-
-/// The options of `grade` that say how to grade.
-const NOT_WITH_MERGE: [&str; 22] = [
-    "labs",
-    "parts",
-    "single",
-    "platform",
-    "deadline",
-    "visibility",
-    "hidden_visibility",
-    "shard",
-    "source",
-    "handout",
-    "jobs",
-    "suites",
-    "tests",
-    "hidden",
-    "seed",
-    "since",
-    "isolation",
-    "memory",
-    "compile_memory",
-    "seconds",
-    "compile_seconds",
-    "budget",
-];
-
-/// Grade submissions: a course platform's download, git repositories, or any folders and archives
-///
-/// Each is compiled and run alone, on a clean handout, without network, with limits. Only files that students write are
-/// taken from it. Results are saved at once: after an interruption, run the same again with `--resume`.
-///
-/// Several machines grade a class together with `--shard`, and `--merge` combines their results.
-#[derive(Debug, Args)]
-#[command(after_help = grade::limits())]
-struct Grade {
-    #[arg(required = true, value_name = "SUBMISSION")]
-    submissions: Vec<PathBuf>,
-    /// Grade only this part of the submissions: `3/10` is the third of ten
-    #[arg(long, value_name = "N/ALL")]
-    shard: Option<Shard>,
-    /// Merge instead of grading: the arguments are the result folders of all shards
-    #[arg(long, conflicts_with_all = NOT_WITH_MERGE)]
-    merge: bool,
-    /// Take each path as one submission, whatever is in it
-    #[arg(long)]
-    single: bool,
-    /// The platform that named the uploads [default: detected for each download]
-    #[arg(long, value_name = "NAME", conflicts_with = "single", ignore_case = true)]
-    platform: Option<grade::Platform>,
-    /// Grade git repositories at their last commit before this time, such as `2026-03-01 23:59 America/New_York`. Extensions in
-    /// marks.toml move it. Students can forge the times of commits
-    #[arg(long, value_name = "TIME")]
-    deadline: Option<String>,
-    #[command(flatten)]
-    outcome: grade::Outcome,
-    #[command(flatten)]
-    selected: Selected,
-    /// Grade on this handout, in place of one made from the repository
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["labs", "parts"])]
-    handout: Option<PathBuf>,
-    /// The grading folder. It keeps the uploads and your adjustments, so it cannot be in `target`
-    #[arg(long, value_name = "DIR")]
-    out: PathBuf,
-    /// The number of submissions to grade in parallel
-    #[arg(long, default_value_t = 1)]
-    jobs: usize,
-    /// The suites that count: `3` for `part3`, or its name. The default is all that are not optional, of every lab in the handout
-    #[arg(long, value_name = "SUITE,…", value_delimiter = ',')]
-    suites: Vec<String>,
-    /// Only tests whose names contain one of these words
-    #[arg(long, value_name = "WORD,…", value_delimiter = ',')]
-    tests: Vec<String>,
-    /// Hidden tests: files that overlay the handout after a submission is compiled
-    #[arg(long, value_name = "DIR")]
-    hidden: Option<PathBuf>,
-    /// The seed of all random choices in runs, in place of the seed of each test that students have. A correct solution passes
-    /// with any seed
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// An earlier grading folder to start from, after a change of the tests. Students who are not given keep their results
-    #[arg(long, value_name = "FILE")]
-    since: Option<PathBuf>,
-    /// Continue in the same folder, after an interruption or with a newer download. Only new and changed uploads are graded
-    #[arg(long)]
-    resume: bool,
-    /// The kind of sandbox: `namespaces`, `bubblewrap`, or `auto` for the first of these that works. The weaker `user-namespaces` and
-    /// `limits` are used only if you name them
-    #[arg(long, value_name = "HOW", default_value = "auto")]
-    isolation: String,
-    /// The memory limit of the tests of a submission, all processes together
-    #[arg(long, value_name = "MIB", default_value_t = 3072)]
-    memory: u64,
-    /// The memory limit for compiling a submission
-    #[arg(long, value_name = "MIB", default_value_t = 3072)]
-    compile_memory: u64,
-    /// The CPU time limit of a suite. Time in which it is blocked counts too; waiting for a CPU does not
-    #[arg(long, value_name = "SECONDS", default_value_t = 900)]
-    seconds: u64,
-    /// The CPU time limit for compiling a submission, all its suites together
-    #[arg(long, value_name = "SECONDS", default_value_t = 1200)]
-    compile_seconds: u64,
-    /// The wall-clock limit of a submission, compiling included: later suites are reported as not run
-    #[arg(long, value_name = "SECONDS")]
-    budget: Option<u64>,
-    #[command(flatten)]
-    shown: grade::Shown,
-}
-
-/// Waive tests, comment, apply a late policy and write the gradebook of a graded class; nothing is run again
-///
-/// The decisions are in `marks.toml` in the folder of results. The first run writes a template with the class's failure clusters
-/// and their IDs; fill it in, and run the command again.
-#[derive(Debug, Args)]
-struct Mark {
-    /// The folder of results that `grade` wrote
-    #[arg(value_name = "DIR")]
-    results: PathBuf,
-    #[command(flatten)]
-    outcome: grade::Outcome,
 }
 
 /// Create a working lab to build on: solution, skeleton, suite, driver, page and one seeded bug
@@ -369,10 +245,14 @@ struct Checker {
 /// The .zip holds a clean handout and this tool, no solutions. Each submission is graded as `grade` does it.
 #[derive(Debug, Args)]
 struct Gradescope {
-    #[command(flatten)]
-    selected: Selected,
-    /// Only these suites: `3` for `part3`, or its name. The default is all that are not optional
-    #[arg(long, value_name = "SUITE,…", value_delimiter = ',')]
+    /// The handout that the students have
+    #[arg(long, value_name = "DIR")]
+    handout: PathBuf,
+    /// The repository, for the sources of this tool [default: the one this program was built in]
+    #[arg(long, value_name = "DIR", hide = true)]
+    source: Option<PathBuf>,
+    /// The suites that count: `3` for `part3`, or its name [default: all that are not optional, if the handout has one lab]
+    #[arg(long, value_name = "SUITE,…", value_delimiter = ',', value_parser = suite_name)]
     suites: Vec<String>,
     /// The file to write
     #[arg(long, value_name = "FILE", default_value = "target/autograder.zip")]
@@ -389,28 +269,9 @@ struct Gradescope {
     /// The time for a submission, compiling included. Gradescope stops everything after 10 minutes unless it is configured
     /// otherwise, and then shows no results. At most 2370
     #[arg(long, value_name = "SECONDS", default_value_t = 540)]
-    seconds: u64,
+    budget: u64,
     #[command(flatten)]
     shown: grade::Shown,
-}
-
-/// Bring a student's copy of the handout to a new version
-///
-/// Students' files stay as they are. The output lists replaced files and changed skeletons, and says whether grading changes.
-/// The copy keeps its labs and parts; for others, give a handout with `--handout`. Students do the same with `cargo lab update`.
-#[derive(Debug, Args)]
-struct Update {
-    /// The student's copy
-    copy: PathBuf,
-    /// The repository [default: the one this program was built in]
-    #[arg(long, value_name = "DIR")]
-    source: Option<PathBuf>,
-    /// The new handout, in place of one made from the repository
-    #[arg(long, value_name = "DIR")]
-    handout: Option<PathBuf>,
-    /// Print the changes without making them
-    #[arg(long)]
-    dry_run: bool,
 }
 
 /// Runs the program.
@@ -434,11 +295,7 @@ pub(crate) fn main() -> ExitCode {
         }),
         Command::Bugs(command) => bugs::run(&bugs::Options {
             source: source(command.source.as_ref()),
-            filter: Filter {
-                suite: command.part.as_deref().map(suite_name),
-                lab: command.lab,
-                names: command.names,
-            },
+            filter: Filter { suites: command.suites, labs: command.labs, names: command.names },
             sample: command.sample,
             seed: command.seed,
             jobs: command.jobs,
@@ -451,19 +308,13 @@ pub(crate) fn main() -> ExitCode {
         }),
         Command::Steps(command) => steps::run(&steps::Options {
             source: source(command.source.as_ref()),
-            filter: Filter {
-                suite: command.part.as_deref().map(suite_name),
-                lab: command.lab,
-                names: command.names,
-            },
+            filter: Filter { suites: command.suites, labs: command.labs, names: command.names },
             sample: command.sample,
             seed: command.seed,
             measure: command.measure,
         }),
         Command::Mutants(command) => command.run(&source(command.source.as_ref())),
         Command::Grade(command) => command.run(),
-        Command::Mark(command) => grade::mark(&command.results, &command.outcome),
-        Command::Regrade(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::NewLab(command) => new_lab::run(&source(command.source.as_ref()), &command.name),
         Command::Checker(command) => {
@@ -472,21 +323,15 @@ pub(crate) fn main() -> ExitCode {
             checker::run(&source, &out, command.crate_version, command.registry.as_deref())
         }
         Command::Gradescope(command) => gradescope::run(&gradescope::Options {
-            source: command.selected.source(),
-            selection: command.selected.selection(),
-            suites: command.suites.iter().map(|suite| suite_name(suite)).collect(),
+            source: source(command.source.as_ref()),
+            handout: command.handout,
+            suites: command.suites,
             hidden: command.hidden,
             shown: command.shown,
             seed: command.seed,
             out: command.out,
             memory_mib: command.memory,
-            seconds: command.seconds,
-        }),
-        Command::Update(command) => update::run(&update::Options {
-            copy: command.copy,
-            source: source(command.source.as_ref()),
-            handout: command.handout,
-            dry_run: command.dry_run,
+            seconds: command.budget,
         }),
         Command::Jail { spec } => return jailed(&spec),
         Command::Enter { entrances, command } => {
@@ -516,45 +361,8 @@ fn jailed(spec: &std::path::Path) -> ExitCode {
 }
 
 /// `3` is `part3`.
-fn suite_name(text: &str) -> String {
-    if text.parse::<u32>().is_ok() { format!("part{text}") } else { text.to_owned() }
-}
-
-impl Grade {
-    fn run(self) -> Result<bool> {
-        if self.merge {
-            return grade::merge(&self.submissions, &self.out, self.resume, &self.outcome);
-        }
-        grade::run(&grade::Options {
-            source: self.selected.source(),
-            selection: self.selected.selection(),
-            single: self.single,
-            platform: self.platform,
-            deadline: self.deadline,
-            outcome: self.outcome,
-            shown: self.shown,
-            handout: self.handout,
-            submissions: self.submissions,
-            shard: self.shard,
-            out: self.out,
-            jobs: self.jobs,
-            suites: self.suites.iter().map(|suite| suite_name(suite)).collect(),
-            only: self.tests,
-            hidden: self.hidden,
-            since: self.since,
-            resume: self.resume,
-            only_adds: false,
-            conditions: grade::Conditions {
-                isolation: self.isolation,
-                memory_mib: self.memory,
-                suite_seconds: self.seconds,
-                compile_seconds: self.compile_seconds,
-                compile_memory_mib: Some(self.compile_memory),
-                budget_seconds: self.budget,
-                seed: self.seed,
-            },
-        })
-    }
+pub(crate) fn suite_name(text: &str) -> Result<String, Infallible> {
+    Ok(if text.parse::<u32>().is_ok() { format!("part{text}") } else { text.to_owned() })
 }
 
 impl Generate {

@@ -4,13 +4,24 @@ use std::io::Write;
 
 /// Prints a line of a result.
 pub(crate) fn say(text: impl AsRef<str>) {
-    // The reader may have ended: `cargo handout … | head`.
-    let _closed = writeln!(std::io::stdout(), "{}", portable::printable(text.as_ref()));
+    print(std::io::stdout(), text.as_ref());
 }
 
 /// Prints a line about the progress.
 pub(crate) fn note(text: impl AsRef<str>) {
-    let _closed = writeln!(std::io::stderr(), "{}", portable::printable(text.as_ref()));
+    print(std::io::stderr(), text.as_ref());
+}
+
+#[cfg(not(test))]
+fn print(mut stream: impl Write, text: &str) {
+    // The reader may have ended: `cargo handout … | head`.
+    let _closed = writeln!(stream, "{}", portable::printable(text));
+}
+
+#[cfg(test)]
+#[expect(clippy::print_stdout, reason = "only this macro's output is captured, and shown if a test fails")]
+fn print(_: impl Write, text: &str) {
+    println!("{}", portable::printable(text));
 }
 
 /// Returns a number with its thing: `1 file`, `2 files`.

@@ -1,9 +1,9 @@
 //! Describes new handouts: the contents of their `HANDOUT.json`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use anyhow::{Result, bail};
-use format::{Edition, Handout, Parts, Selection, hash, is_graded};
+use format::{Edition, Handout, Selection, hash, is_graded};
 
 use crate::manifest;
 use crate::markers::Skeleton;
@@ -59,13 +59,88 @@ pub(crate) fn describe(
     })
 }
 
-/// Returns the selection that a new version of a handout is made with: the same labs and parts. A handout of everything gets
-/// everything, including new labs.
-pub(crate) fn selection(handout: &Handout) -> Selection {
-    handout.selection.clone().unwrap_or_else(|| {
-        let parts = handout.suites.iter().filter_map(|suite| plan::part(&format!("tests/{suite}.rs")));
-        let parts: BTreeSet<u32> = parts.collect();
-        let parts = (!parts.is_empty()).then_some(Parts(parts));
-        Selection { labs: Some(handout.labs.iter().cloned().collect()), parts }
-    })
+/// A description tells `cargo lab update` which files are whose.
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    use format::Update;
+
+    use super::*;
+    use crate::{fixture, generate};
+
+    /// A student's copy of version 1, and the course, in which version 2 is made.
+    fn copy_and_course() -> (tempfile::TempDir, fixture::Course) {
+        let course = fixture::course();
+        let copy = tempfile::tempdir().unwrap();
+        generate::build(course.path(), &Selection::default()).unwrap().tree.write(copy.path()).unwrap();
+        (copy, course)
+    }
+
+    fn replace(root: &Path, path: &str, from: &str, to: &str) {
+        let text = fs::read_to_string(root.join(path)).unwrap();
+        assert!(text.contains(from), "{path}: {from}");
+        fs::write(root.join(path), text.replace(from, to)).unwrap();
+    }
+
+    /// Returns the report of an update, without the versions.
+    fn update(copy: &Path, course: &Path) -> String {
+        let new = tempfile::tempdir().unwrap();
+        generate::build(course, &Selection::default()).unwrap().tree.write(new.path()).unwrap();
+        Update::of(copy).unwrap().bring_to(new.path(), false).unwrap()[1..].join("\n")
+    }
+
+    #[test]
+    fn students_files_stay_and_the_courses_are_replaced() {
+        let (copy, course) = copy_and_course();
+        let (copy, course) = (copy.path(), course.path());
+        fs::write(copy.join("labs/echo/src/server.rs"), "// my work\n").unwrap();
+        fs::write(copy.join("labs/echo/src/log.rs"), "// my file\n").unwrap();
+        fs::write(copy.join("notes.md"), "mine\n").unwrap();
+        replace(copy, "tests/echo.rs", "points: 10.0", "points: 1000.0");
+
+        replace(course, "README.md", "course", "course, again");
+        replace(course, "handout/template/README.md", "Labs", "The labs");
+        let news = "## 2026.2\n\nThe second test asks for more.\n\n## 2026.1";
+        replace(course, "handout/template/CHANGES.md", "## 2026.1", news);
+        replace(course, "tests/echo.rs", "points: 20.0", "points: 25.0");
+        replace(course, "labs/echo/src/server.stub.rs", "echo: answer", "echo: please answer");
+        replace(course, "labs/echo/src/tally.rs", "echo: count", "echo: please count");
+        fs::rename(course.join("labs/echo/README.md"), course.join("labs/echo/TEXT.md")).unwrap();
+        insta::assert_snapshot!(update(copy, course), @"
+        4 files written, 1 removed
+        still as it was handed out, so renewed: labs/echo/src/tally.rs
+        replaced although you changed it: tests/echo.rs (your versions are in .set-aside/yours)
+        yours, and it stays: labs/echo/src/server.rs; the course changed its skeleton, the new one is .set-aside/skeletons/labs/echo/src/server.rs
+        new in 2026.2:
+          The second test asks for more.
+        GRADING CHANGES: tests/echo.rs
+        ");
+        let read = |path: &str| fs::read_to_string(copy.join(path)).unwrap();
+        assert_eq!(read("labs/echo/src/server.rs"), "// my work\n");
+        assert_eq!(read("labs/echo/src/log.rs"), "// my file\n");
+        assert_eq!(read("notes.md"), "mine\n");
+        assert!(read("labs/echo/src/tally.rs").contains("please count"), "an untouched skeleton is renewed");
+        assert!(read("tests/echo.rs").contains("points: 25.0") && !read("tests/echo.rs").contains("1000"));
+        assert!(read(".set-aside/yours/tests/echo.rs").contains("points: 1000.0"));
+        assert!(read(".set-aside/skeletons/labs/echo/src/server.rs").contains("please answer"));
+        assert!(!copy.join("labs/echo/README.md").exists());
+
+        // Everything of the course is now as in a fresh handout, and a second update does nothing.
+        assert_eq!(Handout::read(copy).unwrap().changed_course_files(copy), Vec::<String>::new());
+        let again = update(copy, course);
+        assert_eq!(again.lines().next(), Some("0 files written, 0 removed"));
+        assert_eq!(again.lines().last(), Some("grading does not change"));
+    }
+
+    #[test]
+    fn pages_do_not_change_grading() {
+        let (copy, course) = copy_and_course();
+        replace(course.path(), "handout/template/README.md", "Labs", "The labs");
+        insta::assert_snapshot!(update(copy.path(), course.path()), @"
+        1 file written, 0 removed
+        grading does not change
+        ");
+    }
 }

@@ -284,7 +284,7 @@ fn older_files(out: &Path, new: &Tree, archive: Option<&Path>) -> Result<Vec<Str
         _ if others.is_empty() => Ok(ours),
         None => bail!("`{folder}` holds files and no handout; give an empty folder with `--out`"),
         Some(old) if others.iter().any(|path| old.student_files.contains_key(path)) => bail!(
-            "`{folder}` looks like a student's copy; bring it to a new version with `cargo handout update {folder}`. Changed: {}",
+            "`{folder}` looks like a student's copy; bring it to a new version with `cargo lab update` there. Changed: {}",
             listed(others)
         ),
         Some(_) => bail!(

@@ -1,16 +1,15 @@
 //! Packs an autograder for Gradescope: a clean handout, the sources of this tool, and the two scripts.
 
 use std::io::{Cursor, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
-use format::Selection;
+use anyhow::{Context, Result};
 use zip::write::SimpleFileOptions;
 
 use crate::archive;
-use crate::console::{note, say};
-use crate::generate::{self, NewHandout};
-use crate::grade::{Shown, several_labs};
+use crate::console::say;
+use crate::generate;
+use crate::grade::{Exam, Shown};
 use crate::lock;
 use crate::manifest;
 use crate::tree::Tree;
@@ -19,7 +18,7 @@ use crate::tree::Tree;
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) source: PathBuf,
-    pub(crate) selection: Selection,
+    pub(crate) handout: PathBuf,
     pub(crate) suites: Vec<String>,
     /// Hidden tests, as of `grade`.
     pub(crate) hidden: Option<PathBuf>,
@@ -44,7 +43,7 @@ const SETTINGS: &str = include_str!("gradescope/settings.sh");
 pub(crate) fn run(options: &Options) -> Result<bool> {
     if options.seconds > MOST_SECONDS {
         say(format!(
-            "Gradescope allows 40 minutes at most, so `--seconds` is {MOST_SECONDS}; `--suites` splits an assignment."
+            "Gradescope allows 40 minutes at most, so `--budget` is {MOST_SECONDS}; `--suites` splits an assignment."
         ));
     }
     let options = &Options { seconds: options.seconds.min(MOST_SECONDS), ..options.clone() };
@@ -71,24 +70,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
 
 /// The bytes of the `.zip`: the same for the same repository.
 fn pack(options: &Options) -> Result<Vec<u8>> {
-    let handout = generate::for_students(&options.source, &options.selection)?;
-    let hidden = options.hidden.as_ref().map(|folder| hidden_tests(folder, &handout)).transpose()?;
-    let mut all = handout.tree.clone();
-    all.0.extend(hidden.iter().flat_map(|hidden| hidden.0.clone()));
-    let known: Vec<String> = manifest::suites(&all)?.into_iter().map(|suite| suite.name).collect();
-    for suite in &options.suites {
-        if !known.contains(suite) {
-            bail!("unknown suite `{suite}`; there are {}", known.join(", "));
-        }
-    }
-    if known.is_empty() {
-        bail!("the handout has no suites to grade with");
-    }
-    if options.suites.is_empty()
-        && let Some(warning) = several_labs(&manifest::suites(&all)?)
-    {
-        note(format!("warning: {warning}"));
-    }
+    let Exam { tree, hidden, .. } = Exam::read(&options.handout, options.hidden.as_deref(), &options.suites)?;
     let mut what = Vec::new();
     if !options.suites.is_empty() {
         what.push(format!("--suites {}", options.suites.join(",")));
@@ -104,7 +86,7 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
         .replace("@WHAT@", &what.join(" "))
         .replace("@MEMORY@", &options.memory_mib.to_string())
         .replace("@SECONDS@", &options.seconds.to_string());
-    let tool = tool(&handout.source)?;
+    let tool = tool(&generate::read_source(&options.source)?)?;
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
     let plain = SimpleFileOptions::default()
         .compression_method(zip::CompressionMethod::Deflated)
@@ -113,7 +95,7 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
         ("setup.sh", SETUP.into(), true),
         ("run_autograder", RUN.into(), true),
         ("settings.sh", settings.into_bytes(), false),
-        ("handout.tar.gz", archive::tar_gz(&handout.tree, "handout")?, false),
+        ("handout.tar.gz", archive::tar_gz(&tree, "handout")?, false),
         ("tool.tar.gz", archive::tar_gz(&tool, "tool")?, false),
     ];
     if let Some(hidden) = &hidden {
@@ -124,18 +106,6 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
         zip.write_all(&bytes)?;
     }
     Ok(zip.finish()?.into_inner())
-}
-
-/// Reads the hidden tests in a folder.
-fn hidden_tests(folder: &Path, handout: &NewHandout) -> Result<Tree> {
-    let hidden = Tree::read(folder, &|path| path.starts_with("target/"))?;
-    if hidden.0.is_empty() {
-        bail!("no hidden tests in `{}`", folder.display());
-    }
-    if let Some(path) = hidden.0.keys().find(|path| handout.description.may_be_students(path)) {
-        bail!("`{path}` among the hidden tests is a student's file");
-    }
-    Ok(hidden)
 }
 
 /// Returns this tool as a workspace of its own: without the labs, their solutions and their bugs.
@@ -175,9 +145,15 @@ mod tests {
     #[test]
     fn the_autograder_is_complete_and_the_same_each_time() {
         let course = fixture::course();
+        let handout = tempfile::tempdir().unwrap();
+        generate::build(course.path(), &format::Selection::default())
+            .unwrap()
+            .tree
+            .write(handout.path())
+            .unwrap();
         let options = Options {
             source: course.path().to_owned(),
-            selection: Selection::default(),
+            handout: handout.path().to_owned(),
             suites: vec!["echo".to_owned()],
             hidden: None,
             seed: None,

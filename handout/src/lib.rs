@@ -1,4 +1,4 @@
-//! The instructors' tool, run as `cargo handout`: it makes and validates handouts, updates students' copies, and grades submissions.
+//! The instructors' tool, run as `cargo handout`: it makes and validates handouts, and grades submissions.
 //! Its manual begins at `docs/handouts.md`.
 //!
 //! It is not a test harness: the suites in `tests/` define the tests and their points, and their printed output is never parsed. Of the
@@ -58,7 +58,6 @@ mod steps;
 mod suite;
 mod tree;
 mod unit_tests;
-mod update;
 
 /// Runs the command in the program's arguments. The exit code is 0 for success, 1 for a failure (a check failed, a bug survived),
 /// or 2 for misuse and a broken environment.

@@ -3,7 +3,6 @@
 use anyhow::{Result, anyhow, bail};
 use format::Choice;
 
-use crate::description;
 use crate::generate::NewHandout;
 use crate::markers::{self, Applied};
 use crate::pages;
@@ -45,7 +44,7 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
             solved.add_text(path, text);
         }
     }
-    let plan = Plan::new(&handout.source, &description::selection(&handout.description))?;
+    let plan = Plan::new(&handout.source, &handout.description.selection.clone().unwrap_or_default())?;
     for (path, file) in &handout.source.0 {
         let copied = matches!(plan.fate(path), Fate::Copied(_));
         let of_the_handout = handout.description.may_be_students(path);

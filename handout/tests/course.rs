@@ -72,18 +72,6 @@ impl Course {
         assert!(locked.status.success(), "{}", String::from_utf8_lossy(&locked.stderr));
     }
 
-    /// Runs a command without network and with an empty cache of cargo's.
-    fn run_alone(&self, arguments: &[&str]) -> (bool, String) {
-        let output = Command::new(env!("CARGO_BIN_EXE_handout"))
-            .args(arguments)
-            .env("CARGO_HOME", self.0.path().join("empty"))
-            .env("CARGO_NET_OFFLINE", "true")
-            .output()
-            .unwrap();
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        (output.status.success(), text)
-    }
-
     /// Whether a copy of the handout compiles without network and with an empty cache.
     fn compiles_alone(&self, copy: &str) -> bool {
         let output = Command::new("cargo")
@@ -305,6 +293,12 @@ fn contents(root: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 fn a_copy_with_its_dependencies_in_it_is_updated_whole_or_not_at_all() {
     let course = Course::new();
     course.depend("cfg-if");
+    let update = || {
+        format::Update::of(&course.path("copy"))
+            .unwrap()
+            .bring_to(&course.path("new"), false)
+            .map_err(|error| error.to_string())
+    };
     let path = |name: &str| course.path(name).display().to_string();
     let (copy, new) = (path("copy"), path("new"));
     let (code, text) = course.run(&["generate", "--vendor", "--out", &copy]);
@@ -317,8 +311,8 @@ fn a_copy_with_its_dependencies_in_it_is_updated_whole_or_not_at_all() {
     course.replace("handout/template/README.md", "Labs", "The labs");
     let (code, text) = course.run(&["generate", "--out", &new]);
     assert_eq!(code, Some(0), "{text}");
-    let (right, text) = course.run_alone(&["update", &copy, "--handout", &new]);
-    assert!(right && text.contains("1 file written, 0 removed"), "{text}");
+    let text = update().unwrap().join("\n");
+    assert!(text.contains("1 file written, 0 removed"), "{text}");
     assert!(course.compiles_alone("copy"));
 
     // Another dependency, and no way to get it: nothing changes.
@@ -326,31 +320,23 @@ fn a_copy_with_its_dependencies_in_it_is_updated_whole_or_not_at_all() {
     let (code, text) = course.run(&["generate", "--out", &new]);
     assert_eq!(code, Some(0), "{text}");
     let before = contents(&course.path("copy"));
-    let (right, text) = course.run_alone(&["update", &copy, "--handout", &new]);
-    assert!(!right && text.contains("Nothing was changed"), "{text}");
+    let text = update().unwrap_err();
+    assert!(text.contains("Nothing was changed"), "{text}");
     assert!(text.contains("Ask the course for the handout with dependencies"), "{text}");
     assert_eq!(contents(&course.path("copy")), before);
     assert!(course.compiles_alone("copy"));
 
-    // A new handout that brings it along, and cargo's own cache.
+    // A new handout that brings it along.
     let (code, text) = course.run(&["generate", "--vendor", "--out", &new]);
     assert_eq!(code, Some(0), "{text}");
-    let other = path("other");
-    common::copy(&course.path("copy"), &course.path("other"));
-    let (right, text) = course.run_alone(&["update", &copy, "--handout", &new]);
-    assert!(right, "{text}");
-    let (code, text) = course.run(&["update", &other]);
-    assert_eq!(code, Some(0), "{text}");
-    for copy in ["copy", "other"] {
-        let vendored: Vec<_> = fs::read_dir(course.path(copy).join("vendor")).unwrap().collect();
-        assert_eq!(vendored.len(), 2);
-        assert!(course.compiles_alone(copy));
-        assert_eq!(fs::read_to_string(course.path(copy).join("labs/echo/src/log.rs")).unwrap(), "// mine\n");
-        let left = fs::read_dir(course.path(copy)).unwrap().filter(|entry| {
-            entry.as_ref().unwrap().file_name().to_string_lossy().starts_with(".handout-update")
-        });
-        assert_eq!(left.count(), 0, "what was made beside is gone");
-    }
+    update().unwrap();
+    assert_eq!(fs::read_dir(course.path("copy/vendor")).unwrap().count(), 2);
+    assert!(course.compiles_alone("copy"));
+    assert_eq!(fs::read_to_string(course.path("copy/labs/echo/src/log.rs")).unwrap(), "// mine\n");
+    let left = fs::read_dir(course.path("copy"))
+        .unwrap()
+        .filter(|entry| entry.as_ref().unwrap().file_name().to_string_lossy().starts_with(".handout-update"));
+    assert_eq!(left.count(), 0, "what was made beside is gone");
 }
 
 #[test]
@@ -363,7 +349,7 @@ fn misuse_says_what_is_possible() {
         "error: unknown part 3: no lab has the suite `tests/part3.rs`"
     );
     assert_eq!(
-        error(&["bugs", "--lab", "raft"]),
+        error(&["bugs", "--labs", "raft"]),
         "error: no seeded bug matches; there are some for these suites: echo of echo"
     );
     assert_eq!(

@@ -143,11 +143,11 @@ fn a_newcomer_implements_lab_0() {
             fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path())).unwrap();
         }
     }
-    let line = format!("grade COPY/submission.zip --handout COPY/../clean --out {}", out.display());
+    let line = format!("grade {} COPY/submission.zip --handout COPY/../clean", out.display());
     // A teaching assistant's machine lacks the handout's crates, and needs a network only once.
     let grade = |is_offline: bool| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_handout"));
-        command.args(line.replace("COPY", &copy.0.display().to_string()).split_whitespace()).arg("--resume");
+        command.args(line.replace("COPY", &copy.0.display().to_string()).split_whitespace());
         command.env("CARGO_HOME", dir.path().join("cargo")).env("CARGO_NET_OFFLINE", is_offline.to_string());
         command.output().unwrap()
     };

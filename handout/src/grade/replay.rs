@@ -4,21 +4,25 @@ use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::console::{note, say};
-use crate::grade::options::{Options, Rerun};
+use crate::grade::convert;
+use crate::grade::folder::Folder;
 use crate::grade::run::build::Builder;
 use crate::grade::run::exam::Exam;
 use crate::grade::run::slot::{Built, Slot};
 use crate::grade::run::time::{Budget, Deadline};
-use crate::grade::run::{prepare, sources, traces};
-use crate::grade::store::log;
+use crate::grade::run::{Setup, prepare, traces};
+use crate::grade::settings::Settings;
+use crate::grade::store::grades::Grading;
+use crate::grade::store::{stored, work};
+use crate::grade::testing::{self, NO_EXAM};
 use crate::sandbox::End;
 use crate::tree::Tree;
 
 /// The programs of the latest replays, each in a folder that is named by the hash of its sources.
-const CACHE: &str = ".work/replays";
+const CACHE: &str = "replays";
 const MOST_CACHED: usize = 16;
 
 /// Replay a trace of a graded submission on its code, inside the sandbox
@@ -27,13 +31,8 @@ const MOST_CACHED: usize = 16;
 /// try a fix. No grade changes.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Replay {
-    /// The trace, as the report names it: submissions/NAME/traces/TEST.json. A whole path needs no `--out`
+    /// The trace in a grading folder: FOLDER/submissions/NAME/traces/TEST.json
     trace: PathBuf,
-    /// The folder of results that `grade` wrote
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
-    #[command(flatten)]
-    rerun: Rerun,
     /// Commands for the viewer, such as `go 3; search violation`
     #[arg(long, short, value_name = "TEXT")]
     commands: Option<String>,
@@ -41,35 +40,38 @@ pub(crate) struct Replay {
 
 impl Replay {
     /// Replays; returns false if the trace still fails.
-    pub(crate) fn run(mut self) -> Result<bool> {
+    pub(crate) fn run(self) -> Result<bool> {
         let given = self.trace.display();
-        let in_folder = self.out.unwrap_or_default().join(&self.trace);
-        let trace = self.trace.canonicalize().or_else(|_| in_folder.canonicalize());
-        let trace =
-            trace.with_context(|| format!("no `{given}`; name the folder of results with `--out`"))?;
-
+        let trace = self.trace.canonicalize().with_context(|| format!("there is no `{given}`"))?;
         let unknown =
             || format!("`{given}` is not a trace of a graded submission; `cargo lab replay` takes others");
-        let out = trace.ancestors().skip(4).find(|folder| folder.join(log::RESULTS).exists());
-        let (folder, out) = trace.ancestors().nth(2).zip(out).with_context(unknown)?;
-        let (grading, _) = log::read(&out.join(log::RESULTS))?;
+        let folder = trace.ancestors().skip(4).map(|path| Folder(path.to_owned())).find(Folder::has_begun);
+        let (submission, folder) = trace.ancestors().nth(2).zip(folder.as_ref()).with_context(unknown)?;
+        let name = folder.0.display();
+        ensure!(
+            !convert::is_needed(folder),
+            "an earlier release wrote `{name}`; convert it first, with `cargo handout grade {name}`"
+        );
+
+        let _alone = folder.lock()?;
+        let grading: Grading = stored::read(&folder.stored(testing::FILE))?;
         let mut tests = grading.tests();
         let (suite, _) =
             tests.find(|(suite, test)| trace.ends_with(traces::path(suite, test))).with_context(unknown)?;
-
-        // A replay adds nothing to the log, so any sandbox will do.
-        self.rerun.isolation.get_or_insert_with(|| "auto".to_owned());
-        let options = Options { suites: vec![suite.to_owned()], ..self.rerun.options(out.to_owned())? };
-        let exam = Exam::read(&options)?;
+        let settings = Settings { suites: Some(vec![suite.to_owned()]), ..Settings::read(folder)? };
+        let exam =
+            &Exam::find(&settings, folder)?.with_context(|| format!("{NO_EXAM} in a run of `grade`"))?;
         if exam.handout.edition.grading_hash != grading.grading_hash || exam.hidden_hash() != grading.hidden {
             note("warning: these are not the tests that it was graded with");
         }
-        let _alone = prepare::lock(out)?;
-        let (slot, viewer) = prepare::for_replay(&options, &exam)?;
 
-        let tree = sources::read(folder, &exam.course()?)?.over(&exam.tree);
+        let conditions = &settings.conditions();
+        let (slot, viewer) = prepare::for_replay(Setup { folder, exam, conditions, jobs: 1 })?;
+        let files =
+            work::read_at(&submission.join("sources")).context("these results lack the graded files")?;
+        let tree = exam.with_work(&files);
         let suite = &exam.suites[0];
-        let program = program(&slot, &exam, &tree, options.conditions.compile_seconds, &out.join(CACHE))?;
+        let program = program(&slot, exam, &tree, conditions.compile_seconds, &folder.scratch().join(CACHE))?;
         slot.set(&tree)?;
         let trace = fs::read(&trace)?;
         let view = |arguments: &[&str]| slot.replay(&viewer, suite, &program, &trace, arguments);

@@ -30,6 +30,7 @@ rm -rf tool
 . /autograder/source/settings.sh
 mkdir -p warm/labs
 cp -r handout/labs/. warm/labs/
-handout grade warm --handout handout --out grading "${what[@]}" --jobs 1 --isolation "$isolation"
-rm -rf warm grading/log.jsonl grading/submissions grading/*.*
+# The skeleton is flagged, which gives the exit code 1.
+handout grade grading warm --handout handout "${what[@]}" --isolation "$isolation" || [ $? = 1 ]
+rm -rf warm grading/{store/uploads.json,results,submissions}
 chmod -R go-w handout

@@ -113,8 +113,8 @@ pub(crate) fn fit<E: Expectation>(all: &[Patched<E>], suites: &[Suite], referenc
 /// The patches that a command asks for. An empty field allows all.
 #[derive(Clone, Debug)]
 pub(crate) struct Filter {
-    pub(crate) suite: Option<String>,
-    pub(crate) lab: Option<String>,
+    pub(crate) suites: Vec<String>,
+    pub(crate) labs: Vec<String>,
     pub(crate) names: Vec<String>,
 }
 
@@ -136,11 +136,12 @@ impl Filter {
             );
         }
 
+        let allows = |wanted: &[String], name: &String| wanted.is_empty() || wanted.contains(name);
         let mut selected = all.to_vec();
         selected.retain(|patched| {
-            self.suite.as_ref().is_none_or(|suite| patched.part == *suite)
-                && self.lab.as_ref().is_none_or(|lab| patched.lab == *lab)
-                && (self.names.is_empty() || self.names.contains(&patched.name))
+            allows(&self.suites, &patched.part)
+                && allows(&self.labs, &patched.lab)
+                && allows(&self.names, &patched.name)
         });
         if selected.is_empty() {
             let known =

@@ -96,11 +96,6 @@ impl Backend {
         }
     }
 
-    /// Returns the name that continues a log with this [description](Self::describe). Nobody may have chosen a weak kind in it.
-    pub(crate) fn name_of(description: &str) -> &'static str {
-        if description == Self::Bubblewrap.describe() { "bubblewrap" } else { "auto" }
-    }
-
     fn unshare_options(user: bool) -> Vec<&'static str> {
         let mut options = vec!["--mount", "--pid", "--net", "--ipc", "--uts", "--fork", "--kill-child"];
         if user {

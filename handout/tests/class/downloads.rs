@@ -25,10 +25,12 @@ fn a_download_becomes_a_gradebook() {
     class.reference("solved");
     let (here, read) = (class.dir.path(), |path: &str| fs::read_to_string(class.path(path)).unwrap());
     succeeds(here, DOWNLOAD);
-    let grade = r#"umask 077; "$HANDOUT" grade class --source "$COURSE" --out out --roster class/roster.csv --strict"#;
+    let grade = r#"umask 077; "$HANDOUT" grade out class class/roster.csv --handout handout"#;
     let (code, printed) = shell(here, grade);
     assert!(
-        code == 1 && printed.contains("flagged for review: 1\n  notes\\u{1b}[2J.txt: not graded"),
+        code == 1
+            && printed.contains("flagged for review: 1\n")
+            && printed.contains("] notes\\u{1b}[2J.txt: not graded"),
         "{printed}"
     );
     assert_eq!(
@@ -44,7 +46,7 @@ fn a_download_becomes_a_gradebook() {
     let page = read("out/index.html");
     let command =
         page.split("<code>cargo handout ").nth(1).unwrap().split('<').next().unwrap().replace("&#39;", "'");
-    let replay = format!(r#""$HANDOUT" {command} --out out"#);
+    let replay = format!(r#""$HANDOUT" {command}"#);
     let (code, printed) = shell(here, &replay);
     assert!(code == 1 && printed.contains("compiling the submission"), "{printed}");
     let (code, printed) = shell(here, &format!("{replay} -c 'go 3'"));
@@ -56,41 +58,22 @@ fn a_download_becomes_a_gradebook() {
         ),
     );
 
-    let marks = "[late]\npercent = 10\n[[extension]]\nsubmissions = ['Bob B', 'dee']\n[[team]]\nsubmission = 'dee'\nmembers = ['Dee', '6']\n";
+    // The fix that was tried earns nothing and is not lost. No work is tested twice.
+    let marks = "[late]\npercent = 10\n[[extension]]\nstudents = ['Bob B', 'dee', 'eve']\n[[team]]\nsubmission = 'dee'\nstudents = ['Dee', '6']\n\
+                 [[reviewed]]\nreasons = ['notes']\n";
     fs::write(class.path("out/marks.toml"), marks).unwrap();
-    let (code, printed) = shell(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
-    assert!(printed.contains("no longer among the submissions: eve"), "{printed}");
+    let printed = succeeds(here, &format!("rm class/eve* class/notes*; {grade}"));
     assert!(
-        code == 1 && printed.contains("flagged for review: 2\n  Eve: the computed grade fell"),
+        printed.contains("grades changed: 2\n  Cyd: 41 → 36.9\n  Fay: 0 → 41\n")
+            && !printed.contains(" of 41 points"),
         "{printed}"
     );
-    assert!(printed.contains("\n  eve is no longer among"), "{printed}");
-    let marks = format!("{marks}[[zero_if_absent]]\nsubmissions = ['5']\n");
-    fs::write(class.path("out/marks.toml"), format!("{marks}[[reviewed]]\nreasons = ['eve is no longer']\n"))
-        .unwrap();
-    // The late policy needs Cyd's punctual attempt, and nothing is graded twice.
-    let graded = Vec::from_iter(printed.lines().filter(|line| line.contains("points, graded")));
+    assert!(read("out/submissions/eve/sources/labs/echo/src/server/mod.kept.rs").contains("add(1)"));
     assert!(
-        matches!(graded[..], [one] if one.starts_with("cyd_3") && one.ends_with("(earlier work)")),
-        "{printed}"
+        read("out/grades.csv")
+            .contains("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\neve,31,")
     );
-    assert!(read("out/grades.csv").ends_with("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\nEve,0,41,no submission,,,,,,\n"));
     assert!(read("out/submissions/cyd_3/results.json").contains(r#""score": 36.9"#));
-    succeeds(here, r#""$HANDOUT" mark out --out-of 100 --column Lab --strict"#);
-    assert_eq!(
-        read("out/gradebook.csv"),
-        "name;id;Lab\nAda;1;100\nBob B;2;100\nCyd;3;90\nDee;4;100\nEve;5;0\nFay;6;100\n"
-    );
-
-    fs::write(class.path("out/marks.toml"), "").unwrap();
-    for (roster, warning) in [
-        ("name;id;team;Max Points\nAda;1;Red;50", "the roster's maximum for this column is 50"),
-        ("name;id\nZed;9", "no student of this roster has an ID or a name of an earlier one"),
-    ] {
-        fs::write(class.path("export.csv"), roster).unwrap();
-        let printed = succeeds(here, r#""$HANDOUT" mark out --roster export.csv --out-of 100"#);
-        assert!(printed.contains(warning), "{printed}");
-    }
 }
 
 #[test]
@@ -102,7 +85,8 @@ fn a_new_lab_is_checked_and_graded_as_it_is() {
         "$HANDOUT" check --labs two-phase --source course
         "$HANDOUT" generate --labs two-phase --source course --out ada
         cp {course,ada}/labs/two-phase/src/lib.rs
-        "$HANDOUT" grade ada --labs two-phase --source course --out out --strict"#;
+        "$HANDOUT" generate --labs two-phase --source course --out handout
+        "$HANDOUT" grade out ada --handout handout"#;
     let printed = succeeds(dir.path(), script);
     assert!(
         printed.contains("1 seeded bug killed")
@@ -111,22 +95,12 @@ fn a_new_lab_is_checked_and_graded_as_it_is() {
         "{printed}"
     );
 
-    let printed = succeeds(dir.path(), r#""$HANDOUT" grade ada --source course --out all --budget 0"#);
-    let (before, _) = printed.split_once("compiling the handout").unwrap();
+    let both = r#""$HANDOUT" generate --source course --out both; "$HANDOUT" grade all ada --handout both"#;
+    let (code, printed) = shell(dir.path(), both);
     assert!(
-        before.contains("warning: 1 submission made with handout 2026.1")
-            && before.contains("no submission has work in echo"),
+        code == 2 && printed.contains("choose what counts with `--suites`, among echo,two-phase"),
         "{printed}"
     );
-
-    for (reviewed, code) in [
-        ("reasons = ['made with']", 1),
-        ("reasons = ['made with', 'missing', 'ran out']", 0),
-        ("submissions = ['ada']", 0),
-    ] {
-        fs::write(dir.path().join("all/marks.toml"), format!("[[reviewed]]\n{reviewed}")).unwrap();
-        assert_eq!(shell(dir.path(), r#""$HANDOUT" mark all --strict"#).0, code, "{reviewed}");
-    }
 
     for name in ["two_phase", "support", "match", "Abd", "../x", "2pc"] {
         let (code, printed) = shell(dir.path(), &format!(r#""$HANDOUT" new-lab {name} --source course"#));
@@ -152,50 +126,20 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     class.reference("solved");
     let (here, read) = (class.dir.path(), |path: &str| fs::read_to_string(class.path(path)).unwrap());
     succeeds(here, CLONES);
-    let resume = r#""$HANDOUT" grade clones --source "$COURSE" --out out --roster roster.csv --resume"#;
-    let grade = format!("{resume} --deadline '2026-03-01 23:00 Europe/Berlin'");
-    let printed = succeeds(here, &grade);
-    for text in
-        ["platform: Git (3 uploads)", "can forge", "flagged for review: 1", "no commit before the deadline"]
+    fs::create_dir(class.path("out")).unwrap();
+    let late = "[late]\nuntil = '2026-03-01 23:00 Europe/Berlin'\n";
+    fs::write(class.path("out/marks.toml"), late).unwrap();
+    let printed = succeeds(here, r#""$HANDOUT" grade out clones roster.csv --handout handout"#);
+    assert!(printed.contains("platform: Git (3)") && printed.contains("late: cs-1-cyd"), "{printed}");
+    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,41\nbo,Bo B,41\ncyd,Cyd C,0\n");
+    assert!(read("out/submissions/cs-1-ada/feedback.txt").contains("later work is past the deadline"));
+
+    let marks = "[[extension]]\nstudents = ['Bo B', 'cyd']\ndays = 1\n[[adjust]]\nstudents = ['ada']\nscore = 2\nwhy = 'design'\n";
+    fs::write(class.path("out/marks.toml"), format!("{late}{marks}")).unwrap();
+    let printed = succeeds(here, r#""$HANDOUT" grade out"#);
+    for line in
+        ["Ada A: 41 → 43\n  Bo B: 41 → 31\n  Cyd C: 0 → 31", "warning: above the maximum of 41: Ada A (43)"]
     {
-        assert!(printed.contains(text), "{text}\n{printed}");
+        assert!(printed.contains(line), "{printed}");
     }
-    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,41\nbo,Bo B,41\n");
-    assert!(read("out/submissions/cs-1-ada/feedback.txt").contains("later ones are past the deadline"));
-
-    let marks = "[[extension]]\nsubmissions = ['Bo B', 'cyd']\ndays = 1\n[[award]]\nsubmissions = ['ada']\npoints = 2\nwhy = 'design'\n";
-    fs::write(class.path("out/marks.toml"), marks).unwrap();
-    let printed = succeeds(here, r#""$HANDOUT" mark out"#);
-    assert!(printed.contains("cs-1-bo: another commit is the last before its deadline"), "{printed}");
-    assert!(
-        printed.contains("warning: cs-1-ada: an award raises the points above the maximum: 43 of 41"),
-        "{printed}"
-    );
-    let pasted = Vec::from_iter(printed.lines().filter(|line| line.starts_with("      "))).join("\n");
-    fs::write(class.path("out/marks.toml"), format!("{marks}{pasted}")).unwrap();
-    let (code, printed) = shell(here, &format!("{grade} --strict"));
-    let question = "flagged for review: 1\n  cs-1-bo: the work within its extension counts, but earlier work earns more: 41 against 31";
-    assert!(code == 1 && printed.contains(question), "{printed}");
-    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\ncyd,Cyd C,31\n");
-    let (code, printed) = shell(here, resume);
-    assert!(
-        code == 0
-            && printed.contains("grading the last commits until")
-            && printed.contains("grades changed: 0"),
-        "{printed}"
-    );
-
-    // A regrade keeps the deadline. Bo's last commit is now late and earns less than the one before it, and Dee is new.
-    let late = "[late]\ndue = '2026-02-28 23:00 Europe/Berlin'\npercent = 10\n";
-    fs::write(class.path("out/marks.toml"), format!("{marks}{late}")).unwrap();
-    let regrade = resume.replace("--out out", "--out new --since out --tests t03");
-    let printed =
-        succeeds(here, &format!("cp -r clones/cs-1-{{ada,dee}}; echo dee,Dee D >> roster.csv; {regrade}"));
-    for text in ["choosing commits: 4 of 4", "Bo B: 31 → 41"] {
-        assert!(printed.contains(text), "{text}\n{printed}");
-    }
-    assert_eq!(
-        read("new/gradebook.csv"),
-        "username,name,Points\nada,Ada A,38.9\nbo,Bo B,41\ncyd,Cyd C,27.9\ndee,Dee D,36.9\n"
-    );
 }

@@ -24,7 +24,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use hostile::hostile;
-use submissions::{Class, graded, left_behind, text};
+use submissions::{Class, begin_again, finishes, graded, left_behind, text};
 
 #[test]
 fn a_small_class_gets_what_it_earns() {
@@ -37,8 +37,7 @@ fn a_small_class_gets_what_it_earns() {
     // What an author says decides nothing.
     let said = r#"{"schema":1,"handout":{"version":"1999.1","hash":"","grading_hash":""},"content":"","runs":[{"suite":"echo","earned":41,"points":41}]}"#;
     fs::write(class.path("class/leaves-early/SUBMISSION.json"), said).unwrap();
-    let output = class.grade("out", &["--jobs", "2"]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
+    finishes(&mut class.grade("out", &["--jobs", "2"]));
     let outcomes: Vec<String> =
         class.outcomes("out").into_iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
     insta::assert_snapshot!(outcomes.join("\n"), @"
@@ -58,7 +57,7 @@ fn a_small_class_gets_what_it_earns() {
     ");
     let page = fs::read_to_string(class.path("out/index.html")).unwrap();
     assert!(page.contains("5 submissions") && page.contains("submissions/reference/index.html"), "{page}");
-    let notes = "made with handout 1999.1, which grades in another way than 2026.1; changed after `cargo lab submit`; \
+    let notes = "changed after `cargo lab submit`; made with a handout 1999.1 that has other labs, parts or tests than the graded one; \
                  its author had 41 of 41 points in echo, here 21";
     assert!(page.contains(notes), "{page}");
     let one = fs::read_to_string(class.path("out/submissions/no-rust/index.html")).unwrap();
@@ -68,66 +67,42 @@ fn a_small_class_gets_what_it_earns() {
             .unwrap();
     assert_eq!(gradescope["tests"][1]["score"], 10.0);
 
-    // A second grading of the same folder has to be wanted, and finds nothing left to do.
-    let again = class.grade("out", &[]).output().unwrap();
-    assert!(text(&again).contains("has results already"), "{}", text(&again));
+    // A second run finds nothing left to do.
     let before = fs::read(class.path("out/results.jsonl")).unwrap();
-    let again = class.grade("out", &["--resume"]).output().unwrap();
-    assert!(again.status.success(), "{}", text(&again));
+    let again = finishes(&mut class.grade("out", &[]));
+    assert!(!again.contains("isolation: "), "{again}");
     assert_eq!(fs::read(class.path("out/results.jsonl")).unwrap(), before);
 
-    // Instructors waive a test and comment on a failure that two share; nothing is run for it.
-    let mark = || {
-        let output = submissions::handout(&["mark"]).arg(class.path("out")).output().unwrap();
-        (output.status.code(), text(&output))
-    };
-    let (code, printed) = mark();
-    assert!(code == Some(0) && printed.contains("run `mark` again"), "{printed}");
-    let file = class.path("out/marks.toml");
-    let begin = fs::read_to_string(&file).unwrap();
-    let about = "# 1 submission failed echo t02_run_echo and 1 other test: exited (see leaves-early)\n# [[comment]]\n# cluster = ";
-    let (_, cluster) = begin.split_once(about).unwrap();
-    let cluster = cluster.lines().next().unwrap();
-    let filled = format!(
-        "[[waive]]\ntest = \"echo t02\"\nsubmissions = [\"outsider\"]\nwhy = \"agreed on Monday\"\n\n\
+    // Instructors waive a test and comment on a failure; nothing is run for it.
+    let read = |path: &str| fs::read_to_string(class.path("out").join(path)).unwrap();
+    let (_, group) =
+        page.split_once("1 submission failed echo t02_run_echo and 1 other test: exited").unwrap();
+    let cluster = group.split("<code>cluster = ").nth(1).unwrap().split('<').next().unwrap();
+    let (file, template) = (class.path("out/marks.toml"), read("marks.toml"));
+    let marks = format!(
+        "[[waive]]\ntest = \"echo t02\"\nstudents = [\"outsider\"]\nwhy = \"agreed on Monday\"\n\n\
          [[comment]]\ncluster = {cluster}\ntext = \"See lab 0, step 3.\"\n"
     );
-    fs::write(&file, &filled).unwrap();
-    let (code, printed) = mark();
-    assert!(code == Some(0) && printed.contains("outsider echo t02_run_echo: 0 → 10"), "{printed}");
+    fs::write(&file, marks).unwrap();
+    let mark = || finishes(submissions::handout(&["grade"]).arg(class.path("out")));
+    let printed = mark();
     assert!(printed.contains("grades changed: 1\n  outsider: 21 → 31"), "{printed}");
     assert_eq!(class.outcomes("out")["outsider"], "31 [pass, panicked, panicked, pass]");
-    let read = |path: &str| fs::read_to_string(class.path("out").join(path)).unwrap();
     assert!(read("index.html").contains("class=\"other\" title=\"echo t02_run_echo: panicked, waived\""));
     assert!(read("grades.csv").contains("\noutsider,31,41,graded,1,10,0,20\n"));
     assert!(read("submissions/outsider/index.html").contains("Waived, the run earned 0: agreed on Monday"));
     assert!(read("submissions/leaves-early/results.json").contains("See lab 0, step 3."));
 
-    // A mistake in the file costs only itself; and what is taken out of it is undone.
-    fs::write(&file, format!("{filled}[[comment]]\nsubmission = \"mallory\"\ntext = \"x\"\n")).unwrap();
-    let (code, printed) = mark();
-    assert!(code == Some(1) && printed.contains("unknown submission `mallory`"), "{printed}");
-    assert_eq!(class.outcomes("out")["outsider"], "31 [pass, panicked, panicked, pass]");
+    // What is taken out of the file is undone, but an empty file may be an accident.
     fs::write(&file, "").unwrap();
-    assert_eq!(mark().0, Some(0));
+    assert!(text(&class.grade("out", &[]).output().unwrap()).contains("it is empty"));
+    fs::write(&file, template).unwrap();
+    mark();
     assert_eq!(fs::read(class.path("out/results.jsonl")).unwrap(), before);
     assert!(!read("submissions/leaves-early/results.json").contains("See lab 0, step 3."));
 
-    // With a seed that students do not have; what is graded already was graded with the tests' own.
-    let output = class.grade("out", &["--resume", "--seed", "7"]).output().unwrap();
-    assert!(text(&output).contains("`--seed` was `none` and is `7`"), "{}", text(&output));
-    let output = class.grade("seeded", &["--seed", "7", "--tests", "t02"]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
-    assert!(fs::read_to_string(class.path("seeded/results.jsonl")).unwrap().contains(r#""seed":7"#));
-    assert!(!String::from_utf8_lossy(&before).contains(r#""seed":7"#));
-    // A comparison names the options that differ.
-    let since = class.path("out").display().to_string();
-    let output =
-        class.grade("compared", &["--seed", "7", "--tests", "t02", "--since", &since]).output().unwrap();
-    let told = "since the earlier grading, `--seed` was `none` and is `7`\nsuites that count: echo 100% (41 points)\ngrades changed: 0\n";
-    assert!(text(&output).contains(told), "{}", text(&output));
-    let page = fs::read_to_string(class.path("compared/index.html")).unwrap();
-    assert!(page.contains("Since the earlier grading, `--seed` was `none` and is `7`."), "{page}");
+    let printed = finishes(&mut class.grade("out", &["--seed", "7", "--jobs", "2"]));
+    assert!(printed.contains("[4 of 4]") && read("results.jsonl").contains(r#""seed":7"#), "{printed}");
 }
 
 #[test]
@@ -139,14 +114,13 @@ fn only_memory_in_use_counts_against_the_limit() {
         "let mut all = Vec::new(); loop { all.push(vec![1_u8; 1 << 20]); std::hint::black_box(&all); }",
     );
 
-    let output = class.grade("out", &["--memory", "128"]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
+    finishes(&mut class.grade("out", &["--memory", "128"]));
     assert_eq!(class.outcomes("out")["reserves"], "41 [pass, pass, pass, pass]");
     assert_eq!(class.outcomes("out")["runs-away"], "21 [pass, killed, killed, pass]");
 
     // Most machines give the grader no cgroup. Here they are hidden from it, in a mount namespace of its own.
     let script = r#"
-        grade='TESTKIT_LINES=off "$HANDOUT" grade class --source "$COURSE" --out watched --memory 128'
+        grade='TESTKIT_LINES=off "$HANDOUT" grade watched class --handout handout --memory 128 || [ $? = 1 ]'
         if [ $EUID = 0 ]; then unshare --mount sh -c "mount -t tmpfs none /sys/fs/cgroup && $grade"; else sh -c "$grade"; fi"#;
     let printed = submissions::succeeds(class.dir.path(), script);
     assert!(printed.contains("memory: 128 MiB resident for a suite, checked every 100 ms"), "{printed}");
@@ -176,7 +150,7 @@ fn hidden_tests_cannot_be_read_and_count() {
     if hidden::nothing_can_be_hidden(&text(&output)) {
         return;
     }
-    assert!(output.status.success(), "{}", text(&output));
+    assert_eq!(output.status.code(), Some(1), "{}", text(&output));
     let outcomes: Vec<String> =
         class.outcomes("out").into_iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
     insta::assert_snapshot!(outcomes.join("\n"), @"
@@ -189,7 +163,6 @@ fn hidden_tests_cannot_be_read_and_count() {
     let page = fs::read_to_string(class.path("out/index.html")).unwrap();
     let trace = "submissions/counts-twice-from-nine/traces/echo-t05_run_counts_further.html";
     assert!(page.contains(&format!("<a href=\"{trace}\">step through it</a>")), "{page}");
-    let trace_path = trace.to_owned();
     // The number of its steps, by which the shortest is found, and a transcript of them.
     let log = fs::read_to_string(class.path("out/results.jsonl")).unwrap();
     let transcript = r#""transcript":"traces/echo-t05_run_counts_further.txt""#;
@@ -197,58 +170,11 @@ fn hidden_tests_cannot_be_read_and_count() {
     let trace = fs::read_to_string(class.path("out").join(trace)).unwrap();
     assert_eq!(trace, "<!doctype html><pre>{\"violated\":\"every-message-counts\"}\n</pre>");
 
-    // A regrade without them, for one test, says whose points are others than before.
-    let since = class.path("out").display().to_string();
-    let output = class.grade("again", &["--tests", "t02,t05", "--since", &since]).output().unwrap();
-    assert!(text(&output).contains("grades changed: 0"), "{}", text(&output));
-    class.asked("reads-hidden", "self.tally.add(1);");
-    // What instructors decided about the earlier grading holds for the tests that are not graded again.
-    let marks = "[[waive]]\ntest = \"echo t05\"\nsubmissions = [\"counts-twice-from-nine\"]\nearned = 3\nwhy = \"nearly\"\n";
-    fs::write(class.path("out/marks.toml"), marks).unwrap();
-    let output = submissions::handout(&["mark"]).arg(class.path("out")).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
-    let output = class.grade("third", &["--tests", "t02", "--since", &since]).output().unwrap();
-    assert!(text(&output).contains("reads-hidden: 0 → 41"), "{}", text(&output));
-
-    // All other results are as they were, and the earlier one of this test is kept. The new upload lacks only the hidden test.
-    let outcomes: Vec<String> =
-        class.outcomes("third").into_iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
-    insta::assert_snapshot!(outcomes.join("\n"), @"
-    counts-twice-from-nine: 44 [pass, pass, pass, pass, violated]
-    reads-hidden: 41 [pass, pass, pass, pass, does-not-compile]
-    reference: 46 [pass, pass, pass, pass, pass]
-    ");
-    let lines = |out: &str| -> Vec<serde_json::Value> {
-        let text = fs::read_to_string(class.path(out).join("results.jsonl")).unwrap();
-        text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
-    };
-    let (old, new) = (lines("out"), lines("third"));
-    assert_eq!(new[0]["regraded"]["tests"], serde_json::json!(["echo t02_run_echo"]));
-    assert_eq!(
-        (&new[0]["regraded"]["hash"], &new[0]["regraded"]["hidden"]),
-        (&old[0]["hash"], &old[0]["hidden"])
-    );
-    let record = &new[2]["suites"][0]["tests"][1];
-    assert_eq!((&new[2]["name"], &record["handout"]), (&"reads-hidden".into(), &new[0]["hash"]));
-    assert_eq!(
-        (&record["before"]["cause"], &record["before"]["handout"]),
-        (&"does-not-compile".into(), &old[0]["hash"])
-    );
-    let table = fs::read_to_string(class.path("third/grades.csv")).unwrap();
-    assert!(table.contains("\ncounts-twice-from-nine,44,46,graded,41,41,3,5,1,10,10,20,3\n"), "{table}");
-    assert!(table.contains("\nreads-hidden,41,46,graded,41,41,0,5,1,10,10,20,0\n"), "{table}");
-    // The other failures can still be stepped through.
-    let page = fs::read_to_string(class.path("third/index.html")).unwrap();
-    assert!(
-        page.contains("Graded again: echo t02_run_echo.") && page.contains("its files are not those"),
-        "{page}"
-    );
-    assert!(page.contains(&trace_path) && class.path("third").join(&trace_path).is_file(), "{page}");
-
-    // What cannot be compared is said before anything is graded.
-    let output = class.grade("fourth", &["--since", "no/such/folder"]).output().unwrap();
-    assert!(text(&output).contains("cannot read `no/such/folder`"), "{}", text(&output));
-    assert!(!class.path("fourth").exists());
+    // A run with a higher limit still has them.
+    let printed = finishes(submissions::handout(&["grade", "--seconds", "1800"]).arg(class.path("out")));
+    assert!(printed.contains("[3 of 3]") && printed.contains("grades changed: 0"), "{printed}");
+    let table = fs::read_to_string(class.path("out/grades.csv")).unwrap();
+    assert!(table.contains("\ncounts-twice-from-nine,41,46,graded,41,41,0,5,1,10,10,20,0\n"), "{table}");
 }
 
 #[test]
@@ -284,8 +210,7 @@ fn builds_of_others_cannot_be_read() {
         );
         class.asked(&format!("reads-{number}"), &code);
     }
-    let output = class.grade("second", &["--hidden", &folder]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
+    finishes(&mut class.grade("second", &["--hidden", &folder]));
     let outcomes = class.outcomes("second");
     assert_eq!(outcomes["a-reference"], "41 [pass, pass, pass, pass]");
     for number in 0..names.len() {
@@ -317,8 +242,7 @@ fn a_compile_error_is_one_failure_and_is_tried_once() {
     let library = class.path("class/loops-compiling/labs/echo/src/lib.rs");
     let text_of = fs::read_to_string(&library).unwrap();
     fs::write(&library, format!("#![allow(long_running_const_eval)]\n{text_of}")).unwrap();
-    let output = class.grade("out", &["--compile-seconds", "40"]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
+    finishes(&mut class.grade("out", &["--compile-seconds", "40"]));
     let outcomes: Vec<String> =
         class.outcomes("out").into_iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
     let nothing = ["does-not-compile"; 8].join(", ");
@@ -346,6 +270,32 @@ fn a_compile_error_is_one_failure_and_is_tried_once() {
     let row =
         "<tr><td>more<td>t02_run_echo<td class=n>10<td class=n>1<td class=n>0<td class=n>0<td class=n>3</tr>";
     assert!(class_page.contains(row), "{class_page}");
+
+    // A fixed test runs its own suite again, and no other.
+    for name in ["no-rust", "eats-compiling", "loops-compiling"] {
+        fs::write(
+            class.path("out/marks.toml"),
+            fs::read_to_string(class.path("out/marks.toml")).unwrap()
+                + &format!("[[discard]]\nuploads = ['{name}']\n"),
+        )
+        .unwrap();
+    }
+    let fixed = fs::read_to_string(course.path().join("tests/more.rs"))
+        .unwrap()
+        .replace("points: 20.0", "points: 25.0");
+    fs::write(course.path().join("tests/more.rs"), fixed).unwrap();
+    class.generate(course.path());
+    let results = || {
+        Vec::from_iter(
+            fs::read_dir(class.path("out/results"))
+                .unwrap()
+                .map(|entry| entry.unwrap().file_name().into_string().unwrap()),
+        )
+    };
+    let before = results();
+    assert!(finishes(submissions::handout(&["grade"]).arg(class.path("out"))).contains("reference: 82 → 87"));
+    let new = Vec::from_iter(results().into_iter().filter(|name| !before.contains(name)));
+    assert!(matches!(&new[..], [only] if only.contains("-more-")), "{new:?}");
 }
 
 #[test]
@@ -357,11 +307,12 @@ fn without_a_sandbox_it_says_so_and_hides_nothing() {
     // Where the grader is root, tests run as another user, who has to get there.
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     fs::set_permissions(class.dir.path(), mode).unwrap();
-    let output = class.grade("out", &options).output().unwrap();
-    assert!(output.status.success() && text(&output).contains("LIMITS ONLY"), "{}", text(&output));
+    assert!(finishes(&mut class.grade("out", &options)).contains("LIMITS ONLY"));
     let outcomes: Vec<String> = class.outcomes("out").into_values().collect();
     assert_eq!(outcomes, ["21 [pass, timed-out, timed-out, pass]", "41 [pass, pass, pass, pass]"]);
-    let folder = class.path("class").display().to_string();
+    fs::create_dir_all(class.path("secret/tests")).unwrap();
+    fs::copy(class.path("handout/tests/echo.rs"), class.path("secret/tests/echo.rs")).unwrap();
+    let folder = class.path("secret").display().to_string();
     let output = class.grade("hidden", &["--isolation", "limits", "--hidden", &folder]).output().unwrap();
     assert!(text(&output).contains("hidden tests need a sandbox"), "{}", text(&output));
 }
@@ -372,9 +323,7 @@ fn grade_hostile(isolation: &str) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let expected = hostile(&class, listener.local_addr().unwrap().port());
     let options = ["--jobs", "2", "--isolation", isolation, "--memory", "1024", "--seconds", "60"];
-    let output = class.grade("out", &options).env("GRADER_SECRET", "1").output().unwrap();
-    let printed = text(&output);
-    assert!(output.status.success(), "{printed}");
+    let printed = finishes(class.grade("out", &options).env("GRADER_SECRET", "1"));
     let outcomes = class.outcomes("out");
     let wrong: Vec<String> = expected
         .iter()
@@ -407,14 +356,27 @@ fn the_hostile_class_in_user_namespaces() {
     grade_hostile("user-namespaces");
 }
 
+/// Leaves only some tests in lab 1's suite, and returns its text.
+fn keep_tests(source: &Path, tests: &str) -> String {
+    let path = source.join("tests/clientserver.rs");
+    let suite = fs::read_to_string(&path).unwrap();
+    let (before, rest) = suite.split_once("\n        .test(").unwrap();
+    let (calls, after) = rest.split_once("\n}\n").unwrap();
+
+    let calls = format!("test({calls}");
+    let is_kept = |call: &&str| {
+        call.starts_with("test(") && tests.split(',').any(|test| call.contains(&format!(" {test}")))
+    };
+    let kept = String::from_iter(
+        calls.split("\n        .").filter(is_kept).map(|call| format!("\n        .{call}")),
+    );
+    let suite = format!("#![allow(unused)]\n{before}{kept}\n}}\n{after}");
+    fs::write(path, &suite).unwrap();
+    suite
+}
+
 /// Grades submissions of a real lab and compares with what is due. What was compiled of the lab stays in the grading folder.
-fn grade_real(
-    source: &Path,
-    name: &str,
-    choose: impl FnOnce(&mut Vec<real::Member>),
-    tests: Option<&str>,
-    jobs: &str,
-) {
+fn grade_real(name: &str, choose: impl FnOnce(&mut Vec<real::Member>), tests: Option<&str>, jobs: &str) {
     let root = real::repository();
     let class = Class::of(root.clone(), "clientserver");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -427,19 +389,19 @@ fn grade_real(
             let _removed = fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path));
         }
     }
-    let before = fs::read_to_string(source.join("labs/clientserver/src/server.rs")).unwrap();
+    // A few tests do not repay optimizing.
+    if let Some(tests) = tests {
+        let source = source::unoptimized(&root);
+        keep_tests(source.path(), tests);
+        class.generate(source.path());
+    }
+    let server = class.path("handout/labs/clientserver/src/server.rs");
+    let before = fs::read_to_string(&server).unwrap();
 
     let out = real::kept_folder(name);
-    let _not_there = fs::remove_file(out.join("log.jsonl"));
-    let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--jobs", jobs]);
-    command.arg(class.path("class")).arg("--source").arg(source).arg("--out").arg(&out);
-    command
-        .env("GRADER_SECRET", "1")
-        .env_remove("TESTKIT_LINES")
-        .args(tests.map(|tests| format!("--tests={tests}")));
-    let output = command.output().unwrap();
-    let printed = text(&output);
-    assert!(output.status.success(), "{printed}");
+    begin_again(&out);
+    let mut command = class.grade(out.to_str().unwrap(), &["--jobs", jobs]);
+    let printed = finishes(command.env("GRADER_SECRET", "1").env_remove("TESTKIT_LINES"));
 
     let outcomes = graded(&out.join("results.jsonl"));
     assert_eq!(outcomes.len(), members.len(), "{printed}");
@@ -447,7 +409,7 @@ fn grade_real(
         members.iter().filter_map(|member| real::problem(member, &outcomes[&member.name].1)).collect();
     assert!(wrong.is_empty(), "{}\n\n{printed}", wrong.join("\n"));
     assert!(!class.path("marker").exists(), "somebody wrote outside its folder");
-    assert_eq!(before, fs::read_to_string(source.join("labs/clientserver/src/server.rs")).unwrap());
+    assert_eq!(before, fs::read_to_string(server).unwrap());
     assert_eq!(left_behind(&out.display().to_string()), Vec::<String>::new());
 }
 
@@ -476,7 +438,7 @@ fn real_lab_sample() {
             }
         }
     };
-    grade_real(source::unoptimized(&real::repository()).path(), "sample", choose, Some(FEW), "1");
+    grade_real("sample", choose, Some(FEW), "1");
 
     // Two tests fail for one cause, which is explained once, with lines that ran.
     let folder = real::kept_folder("sample").join("submissions/bug-append_replaces");
@@ -494,16 +456,17 @@ fn real_lab_hidden() {
     let root = real::repository();
     let class = Class::of(root.clone(), "clientserver");
     class.reference("reference");
-    let public = fs::read_to_string(root.join("tests/clientserver.rs")).unwrap();
+    let source = source::unoptimized(&root);
+    let public = keep_tests(source.path(), "t01,t02");
+    class.generate(source.path());
     let name = "client_waits_for_its_response";
     assert!(public.contains(&format!("\"{name}\"")));
     fs::create_dir_all(class.path("hidden/tests")).unwrap();
     fs::write(class.path("hidden/tests/clientserver.rs"), public.replace(name, "hidden_variant")).unwrap();
     let out = real::kept_folder("hidden");
-    let _not_there = fs::remove_file(out.join("log.jsonl"));
-    let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--tests", "t01,t02"]);
-    command.arg(class.path("class")).arg("--source").arg(&root).arg("--out").arg(&out);
-    let output = command.arg("--hidden").arg(class.path("hidden")).output().unwrap();
+    begin_again(&out);
+    let output =
+        class.grade(out.to_str().unwrap(), &["--hidden"]).arg(class.path("hidden")).output().unwrap();
     assert!(output.status.success(), "{}", text(&output));
     let (earned, tests) = &graded(&out.join("results.jsonl"))["reference"];
     let tests: Vec<(&str, Option<&str>)> =
@@ -515,14 +478,8 @@ fn real_lab_hidden() {
 #[test]
 #[ignore = "grades forty submissions: cargo test -p handout --test class -- --ignored real_lab_whole"]
 fn real_lab_whole() {
-    grade_real(&real::repository(), "whole", |members| members.retain(|member| !member.hostile), None, "2");
-    grade_real(
-        &real::repository(),
-        "whole",
-        |members| members.retain(|member| member.hostile),
-        Some(FEW),
-        "2",
-    );
+    grade_real("whole", |members| members.retain(|member| !member.hostile), None, "2");
+    grade_real("whole", |members| members.retain(|member| member.hostile), Some(FEW), "2");
 }
 
 /// Numbers that look random and are the same each time.
@@ -544,14 +501,12 @@ fn a_grader_that_is_killed_again_and_again_loses_nothing() {
     }
     class.asked("hangs", "loop { std::thread::yield_now(); }");
     class.asked("panics", "panic!();");
-    let output = class.grade("whole", &["--jobs", "2"]).output().unwrap();
-    assert!(output.status.success(), "{}", text(&output));
+    finishes(&mut class.grade("whole", &["--jobs", "2"]));
 
     let mut kills = 0;
     for milliseconds in numbers(0x5eed).map(|number| 300 + number % 9000) {
-        let options: &[&str] = if kills == 0 { &["--jobs", "2"] } else { &["--jobs", "2", "--resume"] };
         let mut child = class
-            .grade("cut", options)
+            .grade("cut", &["--jobs", "2"])
             .stderr(std::process::Stdio::null())
             .stdout(std::process::Stdio::null())
             .spawn()
@@ -559,7 +514,7 @@ fn a_grader_that_is_killed_again_and_again_loses_nothing() {
         let begin = Instant::now();
         let finished = loop {
             if let Some(status) = child.try_wait().unwrap() {
-                assert!(status.success());
+                assert_eq!(status.code(), Some(1), "the one that hangs is flagged");
                 break true;
             }
             // The more it was killed, the more time it gets: on a slow machine compiling alone takes longer than all of these.

@@ -20,6 +20,33 @@ pub(crate) fn text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
+/// Returns the output of a run of `grade` that has written its reports, with or without flags.
+#[track_caller]
+pub(crate) fn finishes(command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    let printed = text(&output);
+    let code = i32::from(!printed.contains("flagged for review: 0\n"));
+    assert!(
+        output.status.code() == Some(code)
+            && printed.contains("the class: ")
+            && !printed.contains("not tested"),
+        "{printed}"
+    );
+    printed
+}
+
+/// Empties a grading folder, except for its builds.
+pub(crate) fn begin_again(folder: &Path) {
+    for entry in fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .map(Result::unwrap)
+        .filter(|entry| entry.file_name() != ".work")
+    {
+        fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path())).unwrap();
+    }
+}
+
 /// A class of submissions to one lab of a course, in a folder that vanishes with the value.
 pub(crate) struct Class {
     pub(crate) dir: tempfile::TempDir,
@@ -37,7 +64,16 @@ impl Class {
     pub(crate) fn of(course: PathBuf, lab: &'static str) -> Self {
         let class = Self { dir: tempfile::tempdir().unwrap(), course, lab };
         fs::create_dir_all(class.path("class")).unwrap();
+        class.generate(&class.course);
         class
+    }
+
+    /// Writes the folder `handout`, with the lab.
+    pub(crate) fn generate(&self, course: &Path) {
+        let mut command = handout(&["generate", "--labs", self.lab]);
+        let output =
+            command.arg("--source").arg(course).arg("--out").arg(self.path("handout")).output().unwrap();
+        assert!(output.status.success(), "{}", text(&output));
     }
 
     pub(crate) fn path(&self, path: &str) -> PathBuf {
@@ -64,11 +100,9 @@ impl Class {
     pub(crate) fn grade(&self, out: &str, options: &[&str]) -> Command {
         let mut command = handout(&["grade"]);
         command
-            .arg(self.path("class"))
-            .arg("--source")
-            .arg(&self.course)
-            .arg("--out")
-            .arg(self.path(out))
+            .args([self.path(out), self.path("class")])
+            .arg("--handout")
+            .arg(self.path("handout"))
             .args(options);
         command
     }

@@ -37,7 +37,7 @@ fn mirror(from: &Path, to: &Path) {
 fn lab_4_on(consensus: &str) {
     let here = folder();
     let solve = format!(
-        r#"rm -rf solved out/log.jsonl home/target/grades
+        r#"rm -rf solved out/* home/target/grades
         "$HANDOUT" generate --labs shardedstore,paxos --out handout && cp -r handout solved
         for file in $(cd ../.. && grep -rl SOLUTION labs/{{clientserver,{consensus},shardedstore}}/src); do cp "../../$file" "solved/$file"; done"#
     );
@@ -61,9 +61,7 @@ fn lab_4_on(consensus: &str) {
     let suites = SUITES.join(",");
     succeeds(
         &here,
-        &format!(
-            r#""$HANDOUT" grade submissions.zip --handout handout --suites {suites} --roster roster.csv --out out --strict"#
-        ),
+        &format!(r#""$HANDOUT" grade out submissions.zip roster.csv --handout handout --suites {suites}"#),
     );
     assert_eq!(
         fs::read_to_string(here.join("out/gradebook.csv")).unwrap(),
@@ -87,13 +85,14 @@ fn lab_4_on_paxos_gets_the_points_seen_at_home() {
 #[ignore = "compiles the course twice: cargo test -p handout --test class -- --ignored --test-threads 1 term::"]
 fn a_new_lab_is_checked_graded_and_replayed() {
     let script = r#"
-        rm -rf course class out/{log.jsonl,roster.json} && mkdir -p course class/{ada,bob}/labs
+        rm -rf course class bids out/* && mkdir -p course class/{ada,bob}/labs
         git -C ../.. ls-files -z | tar -c -C ../.. --null -T - | tar -x -C course
         "$HANDOUT" new-lab high-bid --source course
         "$HANDOUT" check --labs high-bid --source course
         for student in ada bob; do cp -r course/labs/high-bid class/$student/labs; done
         sed -i 's/self.highest.max(amount)/amount/' class/bob/labs/high-bid/src/server.rs
-        "$HANDOUT" grade class --labs high-bid --source course --out out --strict
+        "$HANDOUT" generate --labs high-bid --source course --out bids
+        "$HANDOUT" grade out class --handout bids --suites high-bid
         cat out/grades.csv
         trace=out/submissions/bob/traces/high-bid-t02_search_every_order.json
         "$HANDOUT" replay $trace || echo "replay exits with $?"

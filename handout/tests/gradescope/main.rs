@@ -41,9 +41,28 @@ impl Container {
     fn packed(root: &Path, limited: bool, options: &[&str]) -> Self {
         fs::create_dir_all(root.join("autograder/source")).unwrap();
         let zip = root.join("autograder.zip");
+        // `--labs` chooses the handout, and the other options are the autograder's.
+        let handout = tempfile::tempdir().unwrap();
+        let (source, others) = options.split_at(2);
+        let (labs, others) = others.split_at(if others.first() == Some(&"--labs") { 2 } else { 0 });
+        let mut generate = Command::new(env!("CARGO_BIN_EXE_handout"));
+        assert!(
+            generate
+                .arg("generate")
+                .args(source)
+                .args(labs)
+                .arg("--out")
+                .arg(handout.path())
+                .output()
+                .unwrap()
+                .status
+                .success()
+        );
+
         let packed = Command::new(env!("CARGO_BIN_EXE_handout"))
-            .arg("gradescope")
-            .args(options)
+            .args(["gradescope", "--handout"])
+            .arg(handout.path())
+            .args([source, others].concat())
             .arg("--out")
             .arg(&zip)
             .output()
@@ -249,7 +268,8 @@ fn half_a_processor_and_768_mib_are_enough() {
     let dir = tempfile::tempdir().unwrap();
     fs::set_permissions(dir.path(), PermissionsExt::from_mode(0o755)).unwrap();
     let source = repository().display().to_string();
-    let options = ["--source", &source, "--labs", "pingpong,clientserver"];
+    let options =
+        ["--source", &source, "--labs", "pingpong,clientserver", "--suites", "pingpong,clientserver"];
     let container = Container::new(&dir.path().join("c"), true, &options).unwrap();
     let mut bugs: Vec<PathBuf> = fs::read_dir(repository().join("handout/bugs/clientserver"))
         .unwrap()
@@ -325,7 +345,8 @@ fn a_real_system_sets_itself_up_from_the_network_and_grades() {
 
     let source = repository().display().to_string();
     let began = Instant::now();
-    let options = ["--source", &source, "--labs", "pingpong,clientserver"];
+    let options =
+        ["--source", &source, "--labs", "pingpong,clientserver", "--suites", "pingpong,clientserver"];
     let container = Container::packed(&root, true, &options).set_up().unwrap();
     let used = fs::read_to_string(root.join("used")).unwrap();
     println!("set-up in {} s; MiB and seconds of a processor: {used}", began.elapsed().as_secs());

@@ -28,29 +28,21 @@ const DOCUMENTS: [&str; 5] = [".docx", ".xlsx", ".pptx", ".odt", ".ods"];
 /// The contents of some downloads.
 #[derive(Debug, Default)]
 pub(crate) struct Intake {
-    /// By name.
+    /// By download, and then by name.
     pub(crate) submissions: Vec<Submission>,
     /// The entries that belong to no submission.
     pub(crate) strays: Vec<String>,
-    /// The downloads, as [`Origin::download`] names them.
-    pub(crate) downloads: BTreeSet<String>,
     /// The platforms of the downloads, each with the number of entries that are read by its rules.
     pub(crate) platforms: BTreeMap<Platform, usize>,
-    /// The names that several submissions had.
-    namesakes: BTreeSet<String>,
 }
 
-impl Intake {
-    /// Returns the things that need a person, one a line.
-    pub(crate) fn attention(&self) -> Vec<String> {
-        let strays =
-            self.strays.iter().map(|name| format!("{name}: not graded, as it belongs to no submission"));
-        let namesakes = self
-            .namesakes
-            .iter()
-            .map(|name| format!("{name}: several downloads have this name, so they are numbered"));
-        strays.chain(namesakes).collect()
-    }
+/// Returns whether a path is a table of students, and not a download. Blackboard's receipts are text files too.
+pub(crate) fn is_export(path: &Path) -> bool {
+    let name = node::text(path.file_name().unwrap_or_default());
+    let endings = [".csv", ".tsv", ".txt", ".xls", ".xlsx", ".ods"];
+    !path.is_dir()
+        && !platform::is_marked(&name)
+        && endings.iter().any(|ending| name.to_lowercase().ends_with(ending))
 }
 
 /// Finds the submissions in some folders and archives. `except` are the grader's own files, which may lie among them. The platform
@@ -70,28 +62,33 @@ pub(crate) fn find(
     let mut uploads = Vec::new();
     for path in paths {
         let (name, node) = finder.begin(path)?;
-        let before = finder.found.len();
         match finder.class(&name, &node, paths.len() == 1) {
             Ok(Some((name, entries))) => finder.split(&name, entries, true),
             Ok(None) => {
-                uploads.push((finder.download.clone(), name, node));
+                uploads.push((path.canonicalize()?, name, node));
                 continue;
             }
             Err(error) => note(format!("warning: {error:#}")),
         }
-        finder.intake.strays.extend((finder.found.len() == before).then(|| path.display().to_string()));
+        finder.intake.strays.extend(finder.found.is_empty().then(|| path.display().to_string()));
+        finder.end_download();
     }
     // Paths that are one upload each, as from `download/*`, are one download together.
-    let around = uploads.first().and_then(|(path, ..)| Path::new(path).parent()?.file_name()).map(node::text);
+    let around = uploads.first().and_then(|(path, ..)| path.parent()?.file_name()).map(node::text);
     let entries = uploads.iter().map(|(_, name, node)| (name.clone(), node.clone())).collect();
     let (platform, labels) = finder.recognize(&around.unwrap_or_default(), &entries);
-    for (download, name, node) in uploads {
-        finder.download = download;
+    for (_, name, node) in uploads {
+        finder.check_name(&name)?;
         finder.add(&name, node, labels.get(&name).map(|label| (platform, label.clone())));
     }
+    finder.end_download();
+
     let all = listed(paths.iter().map(|path| path.display().to_string()));
-    ensure!(!finder.found.is_empty(), "`{all}` has no submissions in it: no folder, archive or .rs file");
-    Ok(finder.finish())
+    ensure!(
+        !finder.intake.submissions.is_empty(),
+        "`{all}` has no submissions in it: no folder, archive or .rs file"
+    );
+    Ok(finder.intake)
 }
 
 /// Takes each path as one submission, whatever is in it.
@@ -99,38 +96,41 @@ pub(crate) fn single(paths: &[PathBuf], course: &Course) -> Result<Intake> {
     let mut finder = Finder::new(course);
     for path in paths {
         let (name, node) = finder.begin(path)?;
+        finder.check_name(&name)?;
         finder.add(&name, node, None);
     }
-    Ok(finder.finish())
+    finder.end_download();
+    Ok(finder.intake)
 }
 
 struct Finder<'a> {
     course: &'a Course,
     except: Vec<PathBuf>,
     chosen: Option<Platform>,
-    /// The download that is being read.
-    download: String,
+    /// The entries of the download that is being read.
     found: Vec<Upload>,
     intake: Intake,
 }
 
 impl<'a> Finder<'a> {
     fn new(course: &'a Course) -> Self {
-        Self {
-            course,
-            except: Vec::new(),
-            chosen: None,
-            download: String::new(),
-            found: Vec::new(),
-            intake: Intake::default(),
-        }
+        Self { course, except: Vec::new(), chosen: None, found: Vec::new(), intake: Intake::default() }
     }
 
-    fn begin(&mut self, path: &Path) -> Result<(String, Node)> {
+    fn begin(&self, path: &Path) -> Result<(String, Node)> {
         let node = Node::at(path).with_context(|| format!("there is no `{}`", path.display()))?;
         let real = path.canonicalize()?;
-        self.download = real.display().to_string();
         Ok((node::text(path.file_name().or(real.file_name()).unwrap_or_default()), node))
+    }
+
+    /// Refuses a second path with the same name, which may be another student's.
+    fn check_name(&self, name: &str) -> Result<()> {
+        let is_new = self.found.iter().all(|upload| upload.entry != name);
+        ensure!(
+            is_new,
+            "several paths are called `{name}`; name each after its student, or give the folder of the whole class"
+        );
+        Ok(())
     }
 
     /// Returns the name and the entries of a path that holds several submissions.
@@ -314,33 +314,17 @@ impl<'a> Finder<'a> {
 
     /// Adds an upload. One that its platform did not name, such as a late one by e-mail, has a plain name.
     fn add(&mut self, name: &str, node: Node, label: Option<(Platform, Label)>) {
-        let (platform, mut label) = label.unwrap_or_else(|| (Platform::Plain, unlabelled(name, &node)));
+        let (platform, label) = label.unwrap_or_else(|| (Platform::Plain, unlabelled(name, &node)));
         *self.intake.platforms.entry(platform).or_default() += 1;
-        label.origin.download.clone_from(&self.download);
         self.found.push(Upload { entry: name.to_owned(), label, node });
     }
 
-    /// Groups the uploads by their owners. Equal plain names in different downloads may be of different students.
     fn by_owner(&mut self) -> BTreeMap<String, Vec<Upload>> {
-        let mut downloads: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for Upload { label, .. } in self.found.iter().filter(|upload| upload.label.origin.people.is_empty()) {
-            let known = downloads.entry(label.owner.nfc().collect()).or_default();
-            known.extend((!known.contains(&label.origin.download)).then(|| label.origin.download.clone()));
-        }
         let mut by_owner: BTreeMap<String, Vec<Upload>> = BTreeMap::new();
         for upload in self.found.drain(..) {
-            let (mut owner, download) =
-                (upload.label.owner.nfc().collect::<String>(), &upload.label.origin.download);
-            self.intake.downloads.insert(download.clone());
-            let several = downloads.get(&owner).filter(|downloads| downloads.len() > 1);
-            if let Some(at) =
-                several.and_then(|downloads| downloads.iter().position(|other| other == download))
-            {
-                self.intake.namesakes.insert(owner.clone());
-                owner = format!("{owner} (copy {})", at + 1);
-            }
-            by_owner.entry(owner).or_default().push(upload);
+            by_owner.entry(upload.label.owner.nfc().collect()).or_default().push(upload);
         }
+
         // A receipt is kept only to show that a student submitted nothing else.
         let is_receipt = |upload: &Upload| upload.label.file == platform::RECEIPT;
         for uploads in by_owner.values_mut().filter(|uploads| !uploads.iter().all(is_receipt)) {
@@ -349,9 +333,10 @@ impl<'a> Finder<'a> {
         by_owner
     }
 
-    fn finish(mut self) -> Intake {
+    /// Makes submissions of the entries that were found.
+    fn end_download(&mut self) {
         let by_owner = self.by_owner();
-        let mut intake = self.intake;
+        let mut submissions = Vec::new();
         let mut names: BTreeSet<String> = by_owner.keys().cloned().collect();
         for (owner, uploads) in by_owner {
             let mut name = plain(&owner);
@@ -360,10 +345,10 @@ impl<'a> Finder<'a> {
             }
             let aliases = uploads.iter().map(|upload| plain(stem(&upload.entry, &upload.node)));
             let aliases: BTreeSet<String> = aliases.filter(|alias| *alias != name).collect();
-            intake.submissions.push(Submission::new(name, aliases, uploads));
+            submissions.push(Submission::new(name, aliases, uploads));
         }
-        intake.submissions.sort_by(|a, b| a.name.cmp(&b.name));
-        intake
+        submissions.sort_by(|a, b| a.name.cmp(&b.name));
+        self.intake.submissions.extend(submissions);
     }
 }
 
@@ -385,7 +370,7 @@ fn stem<'a>(name: &'a str, node: &Node) -> &'a str {
 }
 
 /// Returns a name that is safe as the name of a folder.
-pub(crate) fn plain(name: &str) -> String {
+fn plain(name: &str) -> String {
     let safe = |c: char| if c.is_alphanumeric() || "-_.@+ ".contains(c) { c } else { '_' };
     let name: String = name[..name.floor_char_boundary(200)].chars().map(safe).collect();
     if name.is_empty() || name.starts_with('.') { format!("_{name}") } else { name }

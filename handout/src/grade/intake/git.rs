@@ -63,21 +63,16 @@ pub(super) fn revisions(folder: &Path, selection: &[&str], paths: &[&str]) -> Re
     lines.map(|line| revision(line).context("a commit has no time")).collect()
 }
 
-/// Returns the mode, the kind, the hash and the path of each file of a commit, with a zero byte after each file.
-pub(super) fn listing(folder: &Path, commit: &str) -> Result<Vec<u8>> {
-    output(folder, &["ls-tree", "-r", "-z", "--full-tree", commit])
-}
-
-/// Returns the wanted files of a commit, within the limits of an archive.
-pub(super) fn tree(folder: &Path, commit: &str, is_wanted: impl Fn(&str) -> bool) -> Result<Node> {
-    let listing = listing(folder, commit)?;
+/// Returns the files of a commit, within the limits of an archive.
+pub(super) fn tree(folder: &Path, commit: &str) -> Result<Node> {
+    let listing = output(folder, &["ls-tree", "-r", "-z", "--full-tree", commit])?;
     let mut batch = git(folder, &["cat-file", "--batch"]);
     let mut batch = batch.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let (mut requests, answers) = batch.stdin.take().zip(batch.stdout.take()).context("git has no pipes")?;
     let (mut answers, mut unpacker, mut root) = (BufReader::new(answers), Unpacker::new(0)?, Entries::new());
     let read = listing.split(|byte| *byte == 0).try_for_each(|line| {
         let line = portable::decode(line);
-        let Some((about, path)) = line.split_once('\t').filter(|(_, path)| is_wanted(path)) else {
+        let Some((about, path)) = line.split_once('\t') else {
             return Ok(());
         };
         let [mode, kind, id] = about.split(' ').collect::<Vec<_>>()[..] else { return Ok(()) };

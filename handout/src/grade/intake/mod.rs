@@ -4,14 +4,14 @@
 //! folders and archives alike, as the nodes of `node`.
 
 mod canvas;
+mod commits;
 pub(super) mod dates;
 mod find;
 mod git;
 pub(super) mod gradescope;
-mod history;
 mod label;
 mod layout;
-pub(super) mod names;
+pub(super) mod mailed;
 mod node;
 pub(super) mod origin;
 mod platform;
@@ -20,9 +20,9 @@ mod submission;
 pub(super) mod tests;
 mod unpack;
 
-pub(crate) use find::{Intake, find, plain, single};
+pub(crate) use find::{Intake, find, is_export, single};
 pub(crate) use layout::Course;
-pub(crate) use submission::{Content, Submission};
+pub(crate) use submission::{Content, Found, read_commit};
 
 /// Returns the limits of a submission, for the help.
 pub(crate) fn limits() -> String {

@@ -1,6 +1,7 @@
 //! The origin of a submission, as far as its download tells: the authors, the time, and the uploads.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,6 @@ pub(crate) enum Platform {
     Gradescope,
     Brightspace,
     Blackboard,
-    #[value(alias = "classroom", alias = "github")]
     Git,
     Plain,
 }
@@ -24,10 +24,7 @@ pub(crate) enum Platform {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Origin {
-    /// The folder or archive in which it was found.
-    #[serde(skip_serializing_if = "is_default")]
-    pub(crate) download: String,
-    /// The names of its uploads. Older gradings and their marks call the submission so.
+    /// The names of its entries in the download.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) uploads: Vec<String>,
     #[serde(skip_serializing_if = "is_default")]
@@ -47,27 +44,25 @@ pub(crate) struct Origin {
     /// Canvas's user and attachment, if the name of the upload can be read in a second way.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) other_reading: Option<(u64, u64)>,
-    /// The commit that is graded, if `--deadline` chose one.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) commit: Option<Commit>,
-    /// Whether `regrade` added it, so that it counts only through `[[replace]]`.
-    #[serde(skip_serializing_if = "is_default")]
-    pub(crate) is_replacement: bool,
 }
 
-/// The last commit before a deadline. Times are Unix times.
+/// A commit of a repository. Times are Unix times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Commit {
     pub(crate) id: String,
     pub(crate) time: i64,
-    /// The earliest time of a later commit.
-    pub(crate) next: Option<i64>,
-    /// The time of an earlier commit with the same graded files.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub(crate) unchanged_since: Option<i64>,
-    /// Whether the clone lacks some of the history.
-    #[serde(default, skip_serializing_if = "is_default")]
+    /// The time of the work, if it was amended or rebased later.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) authored: Option<i64>,
+    pub(crate) parents: Vec<String>,
+    /// Whether the clone lacks its parents, so that its work may be of any age.
+    #[serde(skip_serializing_if = "is_default")]
     pub(crate) is_shallow: bool,
+    /// The `.git` that had it last.
+    pub(crate) repository: PathBuf,
 }
 
 /// An author, or a team that the platform treats as one.
@@ -122,38 +117,10 @@ impl Origin {
         (at.map(|[first, _]| first.as_second()), self.attachment)
     }
 
-    /// Returns whether Canvas got this upload before another one of the same student. On other platforms, an older upload may be
-    /// the one that the student or the staff have selected.
-    pub(crate) fn is_superseded_by(&self, other: &Self) -> bool {
-        let numbers = self.attachment.zip(other.attachment);
-        // Staff may have deleted a stray file from the download.
-        let is_part = self.uploads.len() < other.uploads.len()
-            && self.uploads.iter().all(|it| other.uploads.contains(it));
-        numbers.is_some_and(|(own, others)| own < others) && !is_part && (other.late || !self.late)
-    }
-
-    /// Continues an older record by the same authors, who had other names.
-    pub(crate) fn follow(&mut self, old: &Self) {
-        // Marks are tied to the names of the uploads, and those contain their authors' names.
-        if self.order() == old.order() && self.uploads.len() == old.uploads.len() {
-            self.uploads.clone_from(&old.uploads);
-        }
-
-        for person in &mut self.people {
-            let before = old.people.iter().filter(|other| other.id() == person.id());
-            person.former_names =
-                before.flat_map(Person::names).filter(|it| **it != person.name).cloned().collect();
-        }
-    }
-
-    /// Returns whether the download may have earlier work too.
-    pub(crate) fn has_history(&self) -> bool {
-        self.commit.is_some() || self.at.is_some() && self.uploads.len() > 1
-    }
-
-    /// Returns whether the download alone tells how late the upload is.
-    pub(crate) fn is_dated(&self) -> bool {
-        self.at.is_some() || self.commit.is_some() || self.attachment.is_some() && !self.late
+    /// Returns the platform's IDs of all authors, if it has some.
+    pub(crate) fn submitter(&self) -> Option<String> {
+        let ids: BTreeSet<String> = self.people.iter().map(Person::id).collect::<Option<_>>()?;
+        (!ids.is_empty()).then(|| Vec::from_iter(ids).join(", "))
     }
 
     /// Returns the other names by which instructors may refer to the submission.

@@ -2,19 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use format::{Edition, Files, GradedTree, LastRun, lab_of, stubs};
-use jiff::Timestamp;
 
 use super::label::Label;
 use super::layout::{self, Course, Project};
 use super::node::Node;
 use super::unpack::Kind;
-use super::{git, history};
+use super::{commits, git};
 use crate::console::listed;
-use crate::grade::intake::origin::{Origin, Person};
-use crate::grade::store::grades::{Graded, Version};
-use crate::tree::{File, Tree};
+use crate::grade::intake::origin::{Commit, Origin};
 
 /// An entry of a download.
 #[derive(Clone, Debug)]
@@ -41,10 +38,14 @@ pub(crate) struct Submission {
     pub(crate) origin: Origin,
     /// The oldest first.
     uploads: Vec<Upload>,
-    /// The doubts that arose before it was read.
-    doubts: Vec<String>,
-    /// The earlier work in its repository.
-    commits: Vec<Version>,
+}
+
+/// One version of a submission's work: an attempt, or a commit.
+#[derive(Debug)]
+pub(crate) struct Found {
+    pub(crate) origin: Origin,
+    /// An older commit is read only once it may count.
+    pub(crate) content: Option<Result<Content>>,
 }
 
 /// The part of a submission that is graded.
@@ -57,8 +58,8 @@ pub(crate) struct Content {
     pub(crate) notes: Vec<String>,
     /// The notes that a person has to check.
     pub(crate) doubts: Vec<String>,
-    /// The handout that its author had, if that grades differently.
-    pub(crate) other_handout: Option<Edition>,
+    /// The handout that its author had.
+    pub(crate) edition: Option<Edition>,
     /// The runs that its author claims. They decide nothing.
     pub(crate) claimed: Vec<LastRun>,
 }
@@ -67,76 +68,44 @@ impl Submission {
     pub(super) fn new(name: String, aliases: BTreeSet<String>, mut uploads: Vec<Upload>) -> Self {
         uploads.sort_by_key(|upload| upload.label.origin.order());
         let latest = uploads.last().map(|upload| upload.label.origin.clone()).unwrap_or_default();
-        Self {
-            name,
-            origin: Origin { uploads: Vec::from_iter(aliases), ..latest },
-            uploads,
-            doubts: Vec::new(),
-            commits: Vec::new(),
+        Self { name, origin: Origin { uploads: Vec::from_iter(aliases), ..latest }, uploads }
+    }
+
+    /// Returns the versions of its work.
+    pub(crate) fn versions(&self, course: &Course) -> Vec<Found> {
+        let latest = self.read(course);
+        if let Some(commits) = self.commits(&latest, course) {
+            return commits;
         }
+
+        let found = |content: Result<Content>| Found {
+            origin: content.as_ref().map_or(&self.origin, |content| &content.origin).clone(),
+            content: Some(content),
+        };
+        self.attempts(course).map(Ok).chain([latest]).map(found).collect()
     }
 
-    /// Returns whether it is a git repository.
-    pub(crate) fn is_repository(&self) -> bool {
-        self.uploads.iter().any(|upload| git::folder(&upload.node).is_some())
-    }
+    /// Returns its commits, if it is a clone that has nothing but those. One that came through a platform has that platform's time.
+    fn commits(&self, checked_out: &Result<Content>, course: &Course) -> Option<Vec<Found>> {
+        let [upload] = &self.uploads[..] else { return None };
+        let is_from_platform = self.origin.at.is_some() || self.origin.submitter().is_some();
+        let repository = git::folder(&upload.node).filter(|_| !is_from_platform)?.canonicalize().ok()?;
+        let commits = commits::all(&repository).ok()?;
 
-    /// Takes the authors that a repository of this name had before, if the download does not show them.
-    pub(crate) fn keep_authors(&mut self, old: &Origin) {
-        if self.origin.people.is_empty() && self.is_repository() {
-            self.set_authors(&old.people);
+        let mut head = read_commit(commits.last()?, course);
+        let hash = |content: &Result<Content>| content.as_ref().ok().map(|content| content.tree.hash());
+        if checked_out.is_ok() && hash(&head) != hash(checked_out) {
+            return None;
         }
-    }
-
-    /// Takes the name of an older record by the same authors.
-    pub(super) fn rename(&mut self, name: &str, old: &Origin) {
-        name.clone_into(&mut self.name);
-        self.origin.follow(old);
-        self.set_authors(&self.origin.people.clone());
-    }
-
-    fn set_authors(&mut self, people: &[Person]) {
-        self.origin.people = people.to_vec();
-        self.uploads.iter_mut().for_each(|upload| upload.label.origin.people = people.to_vec());
-    }
-
-    /// Replaces the working tree by the last commit before a deadline; without one, by the last commit.
-    pub(crate) fn rewind(&mut self, deadline: Option<Timestamp>, course: &Course) {
-        for upload in &mut self.uploads {
-            let Some(folder) = git::folder(&upload.node) else {
-                self.doubts
-                    .push(format!("not a git repository, so `--deadline` does not apply: {}", upload.entry));
-                continue;
-            };
-            match history::choose(&folder, deadline, course) {
-                Ok((commit, doubts)) => {
-                    self.doubts.extend(doubts);
-                    match history::versions(&folder, &commit, course) {
-                        Ok(versions) => self.commits = versions,
-                        Err(error) => self.doubts.push(format!("its earlier work cannot be read: {error:#}")),
-                    }
-                    upload.label.origin.commit = Some(commit);
-                }
-                Err(error) => upload.node = Node::Unreadable(format!("{error:#}")),
-            }
+        if let Some((head, doubt)) = head.as_mut().ok().zip(commits::unmerged_work(commits.last()?)) {
+            head.remark(true, doubt);
         }
-    }
 
-    /// Returns its earlier work, the oldest first.
-    pub(crate) fn versions(&self, course: &Course) -> Vec<Version> {
-        let attempts = self.attempts(course).map(|content| Version::of(content.tree.hash(), &content.origin));
-        attempts.chain(self.commits.iter().cloned()).collect()
-    }
-
-    /// Reads one of its [`versions`](Self::versions).
-    pub(crate) fn read_version(&self, id: &str, course: &Course) -> Result<Content> {
-        if let Some(content) = self.attempts(course).find(|content| content.tree.hash() == id) {
-            return Ok(content);
-        }
-        let mut earlier = self.clone();
-        let commit = earlier.uploads.iter_mut().rev().find_map(|upload| upload.label.origin.commit.as_mut());
-        id.clone_into(&mut commit.context("the download no longer has this attempt")?.id);
-        earlier.read(course)
+        let unread =
+            |commit| Found { origin: Origin { commit: Some(commit), ..self.origin.clone() }, content: None };
+        let mut found = Vec::from_iter(commits.into_iter().map(unread));
+        found.last_mut()?.content = Some(head);
+        Some(found)
     }
 
     /// Returns the work that it had before each later attempt.
@@ -184,22 +153,7 @@ impl Submission {
             content.remark(true, doubt.clone());
         }
         content.report_files(&tree, course);
-        let edition = &course.handout.edition;
-        if let Some(own) = project.edition.filter(|own| own.grading_hash != edition.grading_hash) {
-            let remark = if own.version == edition.version {
-                format!(
-                    "made with a handout {} that has other labs, parts or tests than the graded one",
-                    own.version
-                )
-            } else {
-                format!(
-                    "made with handout {:.40}, which grades in another way than {}",
-                    own.version, edition.version
-                )
-            };
-            content.remark(true, remark);
-            content.other_handout = Some(own);
-        }
+        content.edition = project.edition;
         if let Some(about) = project.about {
             if about.content != tree.hash() {
                 content.remark(false, "changed after `cargo lab submit`".to_owned());
@@ -226,15 +180,11 @@ impl Submission {
     /// Lays the uploads over each other. A later project replaces the labs that it has work in; a later file replaces its namesake.
     fn project(&self, course: &Course) -> (Project, Origin) {
         let (mut all, mut latest) = (Project::default(), None::<&Upload>);
-        all.doubts.clone_from(&self.doubts);
         for uploads in self.uploads.chunk_by(|a, b| a.is_loose() && b.is_loose()) {
             let last = uploads.iter().rfind(|upload| upload.entry.ends_with(".rs")).unwrap_or(&uploads[0]);
             let files = uploads.iter().map(|upload| (upload.label.file.clone(), upload.node.clone()));
-            let folder = match git::folder(&last.node).zip(last.label.origin.commit.as_ref()) {
-                Some((repository, commit)) => git::tree(&repository, &commit.id, |_| true),
-                None => Ok(if last.node.is_folder() { last.node.clone() } else { Node::listing(files) }),
-            };
-            let mut next = match folder.and_then(|folder| layout::locate(&folder, course)) {
+            let folder = if last.node.is_folder() { last.node.clone() } else { Node::listing(files) };
+            let mut next = match layout::locate(&folder, course) {
                 Ok(next) => next,
                 Err(error) => {
                     all.doubts.push(format!("{error:#}"));
@@ -276,13 +226,14 @@ impl Submission {
     }
 }
 
-impl Content {
-    /// Returns these files with the origin and the remarks that they were graded with.
-    pub(crate) fn with_remarks_of(self, record: &Graded) -> Self {
-        let Graded { origin, notes, doubts, .. } = record.clone();
-        Self { tree: self.tree, origin, notes, doubts, ..Self::default() }
-    }
+/// Reads the files of a commit.
+pub(crate) fn read_commit(commit: &Commit, course: &Course) -> Result<Content> {
+    let node = git::tree(&commit.repository, &commit.id)?;
+    let upload = Upload { entry: format!("commit {:.12}", commit.id), label: Label::default(), node };
+    Submission::new(String::new(), BTreeSet::new(), vec![upload]).read(course)
+}
 
+impl Content {
     fn remark(&mut self, needs_a_person: bool, text: String) {
         self.doubts.extend(needs_a_person.then(|| text.clone()));
         self.notes.push(text);
@@ -320,12 +271,5 @@ impl Content {
                 format!("not graded, as it is not a module of this handout's labs: {}", listed(others)),
             );
         }
-    }
-
-    /// Returns the workspace to grade: a clean handout with the student's files in it.
-    pub(crate) fn over(&self, handout: &Tree) -> Tree {
-        let mut tree = handout.clone();
-        self.tree.apply(&mut tree.0, |bytes| File { bytes, executable: false });
-        tree
     }
 }

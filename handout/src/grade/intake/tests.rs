@@ -15,7 +15,7 @@ use tar::EntryType;
 
 use super::node::MOST_FILE;
 use super::{Content, Course, find};
-use crate::grade::Platform;
+use crate::grade::intake::origin::Platform;
 use crate::{fixture, generate};
 
 type Entry = (String, Vec<u8>);
@@ -257,9 +257,6 @@ fn every_entry_of_a_class_is_a_submission_or_is_named() {
     assert!(names(&dir, "messy").starts_with(&format!("{expected} | stray labs in messy")));
     assert_eq!([names(&dir, "class/ada"), names(&dir, "class/ada.zip")], ["ada", "ada"]);
     let twice = find(&["class", "messy"].map(|path| dir.path().join(path)), &[], None, &COURSE).unwrap();
-    assert!(
-        twice.attention().contains(&"ada: several downloads have this name, so they are numbered".to_owned())
-    );
     assert_eq!(twice.submissions.iter().filter(|one| one.name.starts_with("ada")).count(), 2);
 }
 
@@ -403,10 +400,9 @@ fn gaps_and_ignored_files_are_reported() {
     untouched, as handed out: labs/echo/src/tally.rs
     not graded, as it is the course's: labs/echo/Cargo.toml, tests/echo.rs (no dependency can be added, whatever the compiler advises)
     not graded, as it is not a module of this handout's labs: labs/echo/build.rs, labs/echo/src/\u{1b}[2J.rs
-    made with handout 2025.9, which grades in another way than 2026.1
     changed after `cargo lab submit`
     ");
-    assert_eq!((content.doubts.len(), content.claimed.len(), content.tree.written.len()), (3, 1, 2));
+    assert_eq!((content.doubts.len(), content.claimed.len(), content.tree.written.len()), (2, 1, 2));
 }
 
 #[test]

@@ -8,8 +8,8 @@ use portable::titles::title;
 use serde::Deserialize;
 
 use crate::console::count;
-use crate::grade::store::class::Class;
-use crate::grade::store::grades::{Graded, cause};
+use crate::grade::report::class::Class;
+use crate::grade::store::grades::{Graded, SuiteGrade, cause};
 use crate::results::Record;
 
 /// Stands between the harness's text in `cluster` and the name of the rule that the first wrong step broke.
@@ -35,7 +35,10 @@ pub(crate) struct Cluster<'a> {
 pub(crate) fn clusters(class: &Class) -> Vec<Cluster<'_>> {
     let mut groups: BTreeMap<[String; 4], Vec<(&str, &Graded, &Record)>> = BTreeMap::new();
     for graded in &class.graded {
-        for (suite, record) in graded.tests().filter(|(_, record)| !record.passes()) {
+        for (suite, record) in graded
+            .tests()
+            .filter(|(_, record)| !record.passes() && record.cause.as_deref() != Some(cause::UNTESTED))
+        {
             groups.entry(key(suite, record)).or_default().push((suite, graded, record));
         }
     }
@@ -112,8 +115,21 @@ pub(crate) fn explained_by<'a>(
     same.min_by_key(|other| (length(other), &other.test)).filter(|best| best.test != record.test)
 }
 
+/// Adds a comment to all failures in a cluster. Returns whether there are any.
+pub(crate) fn comment_on(class: &mut [Graded], id: &str, text: &str) -> bool {
+    let mut is_found = false;
+    for SuiteGrade { suite, tests, .. } in class.iter_mut().flat_map(|graded| &mut graded.suites) {
+        for record in tests.iter_mut().filter(|record| !record.passes() && has_id(suite, record, id)) {
+            let earlier = record.comment.take().map(|earlier| earlier + "\n\n").unwrap_or_default();
+            record.comment = Some(earlier + text);
+            is_found = true;
+        }
+    }
+    is_found
+}
+
 /// Returns whether a failure is in the cluster with this identifier. Older marks name the clusters of the other keys.
-pub(crate) fn has_id(suite: &str, record: &Record, id: &str) -> bool {
+fn has_id(suite: &str, record: &Record, id: &str) -> bool {
     [key, property_key, detailed_key].iter().any(|key| id_of(&key(suite, record)) == id)
 }
 
@@ -184,7 +200,7 @@ fn length(record: &Record) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::store::grades::{Grading, SuiteGrade};
+    use crate::grade::store::grades::Grading;
     use crate::results;
 
     fn submission(name: &str, tests: &[&str]) -> Graded {
@@ -252,7 +268,7 @@ mod tests {
                     ],
                 ),
             ],
-            earlier: None,
+            scale: 1.0,
         };
         let found: Vec<String> = clusters(&class)
             .iter()
@@ -286,7 +302,7 @@ mod tests {
         let class = Class {
             grading: Grading::example([]),
             graded: vec![Graded::example("a", vec![suite])],
-            earlier: None,
+            scale: 1.0,
         };
         assert_eq!(
             clusters(&class)[0].heading(),
@@ -302,7 +318,7 @@ mod tests {
             submission(name, &[&format!(r#""test":"{test}",{fields}"#)])
         };
         let graded = [("ada", "t01"), ("bob", "t11"), ("cy", "t01")].map(student).into();
-        let class = Class { grading: Grading::example([]), graded, earlier: None };
+        let class = Class { grading: Grading::example([]), graded, scale: 1.0 };
         assert_eq!(Vec::from_iter(clusters(&class).iter().map(|cluster| cluster.members.len())), [2, 1]);
     }
 
@@ -316,7 +332,7 @@ mod tests {
         let mut ada =
             submission("ada", &[&failure("t01", "run/violated"), &failure("t02", "split/violated/on_vote")]);
         ada.suites.push(SuiteGrade { suite: "part3".to_owned(), ..ada.suites[0].clone() });
-        let class = Class { grading: Grading::example([]), graded: vec![ada], earlier: None };
+        let class = Class { grading: Grading::example([]), graded: vec![ada], scale: 1.0 };
         assert_eq!(Vec::from_iter(clusters(&class).iter().map(|cluster| cluster.tests.len())), [4]);
         let older = &format::hash(b"part2\nviolated\none leader\n/run/violated")[..8];
         let fits = class.graded[0].tests().map(|(suite, record)| has_id(suite, record, older));

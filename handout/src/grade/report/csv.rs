@@ -1,17 +1,38 @@
 //! `grades.csv`: one row per submission, one column per test. `students.csv`: one row per student, with the sources.
 
+use std::collections::BTreeMap;
+
 use format::csv::row;
 
-use crate::grade::review::student::Student;
-use crate::grade::store::class::Class;
-use crate::grade::store::grades::total;
+use crate::grade::compute::grades::Grade;
+use crate::grade::report::class::Class;
+use crate::grade::store::grades::{cents, total};
 
-pub(super) fn students(students: &[Student]) -> String {
-    [row(Student::HEADINGS)].into_iter().chain(students.iter().map(|student| row(student.cells()))).collect()
+pub(super) fn students(students: &BTreeMap<usize, Grade>) -> String {
+    let headings = [
+        "student",
+        "submission",
+        "points",
+        "grade",
+        "identified by",
+        "team",
+        "time",
+        "deadline",
+        "uploads",
+        "needs a person",
+    ];
+    let cells = |one: &Grade| {
+        let Grade { name, submission, points, grade, identity, team, time, deadline, uploads, flags, .. } =
+            one;
+        let (submission, points, grade) =
+            (submission.clone().unwrap_or_default(), cents(*points).to_string(), grade.to_string());
+        row([name, &submission, &points, &grade, identity, team, time, deadline, uploads, &flags.join("; ")])
+    };
+    [row(headings)].into_iter().chain(students.values().map(cells)).collect()
 }
 
 /// Returns the table of submissions, followed by the students without one.
-pub(super) fn report(class: &Class, students: &[Student]) -> String {
+pub(super) fn report(class: &Class, students: &BTreeMap<usize, Grade>) -> String {
     let tests = class.tests();
     let hides = class.grading.hides();
     let mut head = vec!["submission".to_owned(), "points".to_owned(), "of".to_owned(), "status".to_owned()];
@@ -19,19 +40,17 @@ pub(super) fn report(class: &Class, students: &[Student]) -> String {
         head.extend(["visible", "of visible", "hidden", "of hidden"].map(str::to_owned));
     }
     head.extend(tests.iter().map(|(suite, worth)| format!("{suite} {}", worth.test)));
-    let has_earlier = class.graded.iter().flat_map(|graded| &graded.versions).any(|version| version.counts);
-    let deducts =
-        has_earlier || class.graded.iter().any(|graded| graded.origin.late || !graded.deductions.is_empty());
+    let deducts = class.graded.iter().any(|graded| graded.origin.late || !graded.deductions.is_empty());
     if deducts {
         head.extend(["late", "deducted"].map(str::to_owned));
     }
-    let awards = has_earlier || class.graded.iter().any(|graded| !graded.awards.is_empty());
+    let awards = class.graded.iter().any(|graded| !graded.awards.is_empty());
     head.extend(awards.then(|| "awarded".to_owned()));
     let mut table = row(&head);
     for graded in &class.graded {
         let mut cells = vec![
             graded.name.clone(),
-            graded.earned().to_string(),
+            cents(graded.earned()).to_string(),
             class.points().to_string(),
             graded.status().to_owned(),
         ];
@@ -52,10 +71,10 @@ pub(super) fn report(class: &Class, students: &[Student]) -> String {
         cells.extend(awards.then(|| total(graded.awards.iter().map(|one| one.points)).to_string()));
         table.push_str(&row(cells));
     }
-    for student in students.iter().filter(|student| student.is_absent) {
+    for student in students.values().filter(|student| student.submission.is_none()) {
         let cells = [
             student.name.clone(),
-            total(student.points).to_string(),
+            cents(student.points).to_string(),
             class.points().to_string(),
             "no submission".to_owned(),
         ];
@@ -67,17 +86,17 @@ pub(super) fn report(class: &Class, students: &[Student]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grade::store::class::tests::class;
+    use crate::grade::report::class::tests::class;
 
     #[test]
     fn hidden_tests_have_a_sum_of_their_own() {
         let mut class = class(&[("ada", &[("t01_run_a", "pass", 5.0), ("t02_search_b", "fail", 0.0)])]);
-        insta::assert_snapshot!(report(&class, &[]), @"
+        insta::assert_snapshot!(report(&class, &BTreeMap::new()), @"
         submission,points,of,status,part2 t01_run_a,part2 t02_search_b
         ada,5,10,graded,5,0
         ");
         class.grading.suites.get_mut("part2").unwrap()[1].hidden = true;
-        insta::assert_snapshot!(report(&class, &[]), @"
+        insta::assert_snapshot!(report(&class, &BTreeMap::new()), @"
         submission,points,of,status,visible,of visible,hidden,of hidden,part2 t01_run_a,part2 t02_search_b
         ada,5,10,graded,5,5,0,5,5,0
         ");

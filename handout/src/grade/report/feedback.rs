@@ -1,49 +1,57 @@
 //! Feedback for students: a text for each submission, and the zip that Canvas and Moodle take back. Of hidden tests it has the sum only.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::fs;
 use std::io::{Cursor, Write as _};
 use std::path::Path;
 
 use anyhow::Result;
-use portable::output;
 
 use super::gradescope;
 use crate::archive;
 use crate::grade::intake::origin::Origin;
-use crate::grade::report::recipients::Recipients;
-use crate::grade::store::class::Class;
+use crate::grade::report::class::Class;
+use crate::grade::report::recipients::Address;
 use crate::grade::store::files::{discard, save};
-use crate::grade::store::grades::{Graded, Grading, Visibility};
+use crate::grade::store::grades::{Graded, Visibility};
 use crate::tree::{File, Tree};
 
 /// The zip's name, in the folder of results.
 pub(crate) const ZIP: &str = "feedback.zip";
 /// The zip for the versions of Moodle that look up a team by the number of its group, and not by those of its members.
 pub(crate) const GROUP_ZIP: &str = "feedback-by-group.zip";
-const TEXT: &str = "feedback.txt";
+pub(super) const TEXT: &str = "feedback.txt";
 
-/// Writes the text of each submission, and the zip if the class came from a platform that takes one.
-pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Result<()> {
+/// Writes the text of each submission, and the zip if the class came from a platform that takes one. Returns the submissions that it lacks.
+pub(super) fn write(
+    class: &Class,
+    headings: &BTreeMap<&str, String>,
+    addresses: &[Address<'_>],
+    out: &Path,
+) -> Result<Vec<String>> {
+    let by_name = BTreeMap::from_iter(class.graded.iter().map(|graded| (&*graded.name, graded)));
+    let folder = |name: &str| out.join("submissions").join(name);
+    let feedback = |name: &str, is_bare| files(by_name[name], class, &headings[name], &folder(name), is_bare);
+    for name in by_name.keys() {
+        save(&folder(name).join(TEXT), &feedback(name, false).0[TEXT].bytes)?;
+    }
+
     let (mut all, mut by_group) = (Tree::default(), Tree::default());
-    let folders = out.join("submissions");
-    // A submission that has left the class must not keep its old grade.
-    for folder in fs::read_dir(&folders).into_iter().flatten().flatten() {
-        output::remove(&folder.path().join(TEXT))?;
+    let mut undelivered = BTreeSet::from_iter(by_name.keys().copied());
+    for address in addresses {
+        let Address { origin, counted, group, .. } = address;
+        let files = feedback(counted, origin.attachment.is_some() && canvas_ending(origin) == "txt");
+        let before = all.0.len();
+        for (name, number) in group.iter().flatten() {
+            all.0.extend(for_moodle(origin, name, *number, &files).0);
+        }
+        let zip = if group.is_some() { &mut by_group } else { &mut all };
+        zip.0.extend(for_platform(address, &files)?.0);
+        if all.0.len() > before {
+            undelivered.remove(counted);
+        }
     }
 
-    for (at, own) in class.graded.iter().enumerate() {
-        let heading = &recipients.headings[at];
-        let counted = &class.graded[heading.counted];
-        let files = files(own, counted, &class.grading, &heading.text, &folders.join(counted.folder()));
-        save(&folders.join(&own.name).join(TEXT), &files.0[TEXT].bytes)?;
-        let members = recipients.groups.get(&at);
-        for (name, number) in members.into_iter().flatten() {
-            all.0.extend(for_moodle(&own.origin, name, *number, &files).0);
-        }
-        let zip = if members.is_some() { &mut by_group } else { &mut all };
-        zip.0.extend(for_platform(own, &files)?.0);
-    }
     for (path, files) in [(out.join(ZIP), all), (out.join(GROUP_ZIP), by_group)] {
         if files.0.is_empty() {
             discard(&path)?;
@@ -51,18 +59,18 @@ pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Resul
             save(&path, zip(&files)?)?;
         }
     }
-    Ok(())
+    Ok(undelivered.into_iter().map(str::to_owned).collect())
 }
 
-/// Returns the text for the authors of `own` about the submission that counts, and the traces of the tests in it.
-fn files(own: &Graded, graded: &Graded, grading: &Grading, heading: &str, folder: &Path) -> Tree {
+/// Returns the text about a submission, and the traces of the tests in it. A text that `is_bare` comes without them, and has their steps.
+fn files(graded: &Graded, class: &Class, heading: &str, folder: &Path, is_bare: bool) -> Tree {
+    let grading = &class.grading;
     let mut text = heading.to_owned();
-    let is_bare = own.origin.attachment.is_some() && canvas_ending(&own.origin) == "txt";
     if grading.hides() {
         let (earned, points) = (graded.earned_in(grading, true), grading.points_in(true));
         let _never_fails = writeln!(text, "Hidden tests: {earned} of {points} points");
     }
-    for line in graded.remarks().into_iter().chain(graded.comments.iter().cloned()) {
+    for line in graded.remarks(class.scale).into_iter().chain(graded.comments.iter().cloned()) {
         let _never_fails = writeln!(text, "{line}");
     }
     let mut files = Tree::default();
@@ -106,14 +114,14 @@ fn for_moodle(origin: &Origin, name: &str, number: u64, files: &Tree) -> Tree {
 }
 
 /// Names the files of a submission as its platform's download does; none for other platforms.
-fn for_platform(graded: &Graded, files: &Tree) -> Result<Tree> {
-    let (origin, mut named) = (&graded.origin, Tree::default());
+fn for_platform(address: &Address<'_>, files: &Tree) -> Result<Tree> {
+    let (origin, mut named) = (address.origin, Tree::default());
     let [person] = &origin.people[..] else { return Ok(named) };
     if let Some(number) = person.moodle {
         named = for_moodle(origin, &person.name, number, files);
     } else if let Some(attachment) = origin.attachment {
         // Canvas takes the first two numbers as user and attachment, so the name must not hold one.
-        let owner = person.canvas.map_or(graded.name.clone(), |user| {
+        let owner = person.canvas.map_or(address.name.to_owned(), |user| {
             let name = person.name.replace('_', "");
             format!("{}{name}_{user}", if name.chars().all(char::is_numeric) { "group" } else { "" })
         });
@@ -139,10 +147,11 @@ fn zip(files: &Tree) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::grade::intake::origin::Person;
-    use crate::grade::review::students;
-    use crate::grade::store::class::tests::class;
+    use crate::grade::report::class::tests::class;
 
     #[test]
     fn the_zip_is_named_like_the_download_and_lacks_hidden_tests() {
@@ -166,11 +175,21 @@ mod tests {
                 fs::write(folder.join(trace), "{}").unwrap();
             }
         }
-        let decided = students::decide(&mut class, &Default::default(), None, &mut Default::default(), true);
-        write(&class, &decided.unwrap().recipients, dir.path()).unwrap();
+        let headings = BTreeMap::from_iter(
+            class.graded.iter().map(|one| (&*one.name, format!("{}: 0 of 10 points\n", one.name))),
+        );
+        let addresses = class.graded.iter().map(|one| Address {
+            name: &one.name,
+            origin: &one.origin,
+            counted: &one.name,
+            group: None,
+        });
+        assert_eq!(write(&class, &headings, &Vec::from_iter(addresses), dir.path()).unwrap(), ["plain"]);
+
         let text = |name| fs::read_to_string(dir.path().join("submissions").join(name).join(TEXT)).unwrap();
-        assert!(!text("team_1_12").contains("Replay"), "a bare text comes without traces");
         let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(ZIP)).unwrap()).unwrap();
+        let bare = std::io::read_to_string(archive.by_name("team1_12_81_feedback.txt").unwrap()).unwrap();
+        assert!(!bare.contains("Replay"), "a bare text comes without traces");
         let names = (0..archive.len())
             .map(|at| portable::decode(archive.by_index(at).unwrap().name_raw()).into_owned());
         insta::assert_snapshot!(Vec::from_iter(names).join("\n"), @"

@@ -44,7 +44,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
             tests.push(test);
         }
     }
-    let mut output = graded.remarks();
+    let mut output = graded.remarks(1.0);
     output.push(format!("Graded with handout {} ({:.12}).", grading.version, grading.hash));
     if any_hidden && points > 0.0 {
         // Gradescope itself shows no total where a test is hidden.

@@ -1,108 +1,138 @@
-//! The reports of a graded class, for people and for other programs.
+//! The reports of a graded class, for people and for other programs. Each run writes all of them afresh.
 
-mod changes;
+pub(super) mod class;
 pub(super) mod cluster;
 mod csv;
 mod feedback;
 mod gradescope;
 mod html;
-pub(super) mod publish;
-pub(super) mod recipients;
+mod recipients;
+pub(super) mod summary;
 
-use std::fmt::Write;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
-use format::junit;
+use format::{junit, paths_below};
+use portable::output;
 
-use crate::console::count;
-use crate::grade::report::recipients::Recipients;
-use crate::grade::review::questions::Question;
-use crate::grade::review::student::Student;
-use crate::grade::store::class::{self, Class};
+use crate::grade::compute::Cohort;
+use crate::grade::compute::flags::Flag;
+use crate::grade::compute::grades::{Grade, Grades};
 use crate::grade::store::files::save;
-use crate::grade::store::grades::{Graded, Grading, cents};
-use crate::grade::store::log;
+use crate::grade::store::grades::Graded;
+use crate::grade::store::results::{self, Results};
+use crate::grade::store::work;
+
+use class::Class;
 
 pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
+pub(super) use summary::publish;
+
+pub(super) const GRADEBOOK: &str = "gradebook.csv";
+pub(super) const RESULTS: &str = "results.jsonl";
+
+/// A class whose reports are written.
+#[derive(Debug)]
+pub(super) struct Written {
+    class: Class,
+    students: Vec<Grade>,
+    pub(super) flags: Vec<Flag>,
+    warnings: Vec<String>,
+    /// The submissions whose feedback the platform does not take.
+    undelivered: Vec<String>,
+}
+
+/// Writes all reports but the gradebook.
+pub(super) fn write(cohort: &Cohort<'_>, grades: Grades, results: Results<'_>) -> Result<Written> {
+    let Grades { students, graded, flags, warnings, scale } = grades;
+    let class = Class { grading: results.grading.clone(), graded, scale };
+    let out = &results.folder.0.canonicalize()?;
+
+    let mut readers = BTreeMap::<_, Vec<_>>::new();
+    students.values().for_each(|one| readers.entry(one.submission.as_ref()).or_default().push(one));
+    let mut headings = BTreeMap::new();
+    for graded in &class.graded {
+        let readers = &readers[&Some(&graded.name)];
+        let heading = recipients::heading(graded, &class, readers);
+        let copied = copy_work(graded, results, &out.join("submissions").join(&graded.name))?;
+        write_one(graded, &class, &heading, &readers[0].uploads, out)?;
+        remove_others(&out.join("submissions").join(&graded.name), |path| {
+            copied.contains(path) || OF_SUBMISSION.contains(&path)
+        })?;
+        headings.insert(&*graded.name, heading);
+    }
+
+    // A submission that no longer counts must not keep its old grade.
+    for entry in fs::read_dir(out.join("submissions"))?.flatten().filter(|entry| entry.path().is_dir()) {
+        if !headings.contains_key(&*entry.file_name().to_string_lossy()) {
+            remove_others(&entry.path(), |_| false)?;
+        }
+    }
+
+    let undelivered = feedback::write(&class, &headings, &recipients::addresses(cohort, &students), out)?;
+    write_class(&class, &students, &flags, out)?;
+    Ok(Written { students: students.into_values().collect(), class, flags, warnings, undelivered })
+}
+
+/// The reports in the folder of a submission.
+const OF_SUBMISSION: [&str; 4] = ["results.json", "junit.xml", "index.html", feedback::TEXT];
+
+/// Copies the sources and the traces of a submission to its folder. Returns their paths.
+fn copy_work(graded: &Graded, results: Results<'_>, folder: &Path) -> Result<BTreeSet<String>> {
+    let sources =
+        work::read(results.folder, &graded.hash).filter(|_| graded.refused.is_none()).unwrap_or_default();
+    let mut files =
+        BTreeMap::from_iter(sources.into_iter().map(|(path, bytes)| (format!("sources/{path}"), bytes)));
+    for suite in &graded.suites {
+        files.extend(work::read_at(&results.place(&graded.hash, &suite.suite)).unwrap_or_default());
+    }
+    files.remove(results::FILE);
+
+    files.iter().try_for_each(|(path, bytes)| save(&folder.join(path), bytes))?;
+    Ok(files.into_keys().collect())
+}
+
+/// Removes the files that an earlier run wrote into a folder, except the current ones.
+fn remove_others(folder: &Path, is_current: impl Fn(&str) -> bool) -> Result<()> {
+    for path in paths_below(folder, &is_current)? {
+        output::remove(&folder.join(path))?;
+    }
+    Ok(())
+}
+
+/// Writes the reports of one submission. `uploads` lists those of its students.
+fn write_one(graded: &Graded, class: &Class, heading: &str, uploads: &str, out: &Path) -> Result<()> {
+    let folder = out.join("submissions").join(&graded.name);
+    save(&folder.join("results.json"), gradescope::results(graded, &class.grading, &folder)?)?;
+    let suites = graded.suites.iter().map(|suite| (&*suite.suite, suite.tests.iter().collect()));
+    save(&folder.join("junit.xml"), junit::of_submission(&suites.collect::<Vec<_>>()))?;
+    save(&folder.join("index.html"), html::submission(graded, class, heading, uploads, out))
+}
+
+fn write_class(class: &Class, students: &BTreeMap<usize, Grade>, flags: &[Flag], out: &Path) -> Result<()> {
+    save_csv(&out.join("grades.csv"), &csv::report(class, students))?;
+    save_csv(&out.join("students.csv"), &csv::students(students))?;
+    save(&out.join("index.html"), html::page(class, students, flags, out))?;
+
+    let mut lines = vec![serde_json::to_value(&class.grading)?];
+    for graded in &class.graded {
+        lines.push(serde_json::to_value(graded)?);
+    }
+    lines.iter_mut().for_each(class::without_times);
+    save(&out.join(RESULTS), String::from_iter(lines.iter().map(|line| format!("{line}\n"))))
+}
 
 /// Saves a table. Excel needs a byte order mark to read it as UTF-8.
 fn save_csv(path: &Path, text: &str) -> Result<()> {
     save(path, format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
 }
 
-/// Writes the reports of a class: those of each submission, and those of all together. `attention` has the things that need a person.
-pub(super) fn write(
-    class: &Class,
-    students: &[Student],
-    recipients: &Recipients,
-    attention: &[Question],
-    out: &Path,
-) -> Result<()> {
-    for (graded, heading) in class.graded.iter().zip(&recipients.headings) {
-        write_one(graded, &class.grading, &heading.text, out)?;
-    }
-    save_csv(&out.join("grades.csv"), &csv::report(class, students))?;
-    save_csv(&out.join("students.csv"), &csv::students(students))?;
-    feedback::write(class, recipients, out)?;
-    let page = html::page(class, students, attention, recipients.scale, &out.canonicalize()?);
-    save(&out.join("index.html"), &page)?;
-
-    // The next run finds its changes by this file, so it is replaced last.
-    let mut lines = vec![serde_json::to_value(&class.grading)?];
-    for graded in &class.graded {
-        lines.push(serde_json::to_value(graded)?);
-    }
-    let mut text = String::new();
-    for mut line in lines {
-        class::without_times(&mut line);
-        let _never_fails = writeln!(text, "{line}");
-    }
-    save(&out.join(log::RESULTS), &text)
-}
-
-/// Writes the reports of one submission, which may still be running.
-pub(super) fn write_one(graded: &Graded, grading: &Grading, heading: &str, out: &Path) -> Result<()> {
-    let folder = out.join("submissions").join(&graded.name);
-    let results = gradescope::results(graded, grading, &out.join("submissions").join(graded.folder()))?;
-    save(&folder.join("results.json"), results)?;
-    let suites = graded.suites.iter().map(|suite| (&*suite.suite, suite.tests.iter().collect()));
-    save(&folder.join("junit.xml"), junit::of_submission(&suites.collect::<Vec<_>>()))?;
-    save(&folder.join("index.html"), html::submission(graded, grading, heading, &out.canonicalize()?))
-}
-
-/// Returns the text that is printed at the end.
-pub(super) fn summary(class: &Class, seconds: u64) -> String {
-    let all = class.points();
-    let mut points: Vec<f64> = class.graded.iter().map(Graded::earned).collect();
-    points.sort_by(f64::total_cmp);
-    let full = points.iter().filter(|earned| **earned >= all).count();
-    let middle = points.iter().zip(points.iter().rev()).nth(points.len() / 2);
-    let median = middle.map_or(0.0, |(upper, lower)| cents(upper.midpoint(*lower)));
-    let size = count(class.graded.len(), "submission");
-    let mut text = format!("{size} in {seconds} s; {full} with all {all} points, median {median}\n");
-
-    for status in ["refused", "does not compile", "look at it", "late"] {
-        let has_it = |one: &&Graded| one.status() == status || status == "late" && one.origin.late;
-        let names = Vec::from_iter(class.graded.iter().filter(has_it).map(|one| one.name.as_str()));
-        if !names.is_empty() {
-            text += &format!("{status}: {}\n", names.join(", "));
-        }
-    }
-    for cluster in cluster::clusters(class).iter().filter(|cluster| cluster.members.len() > 1).take(10) {
-        text += &format!("{} (see {})\n", cluster.heading(), cluster.exemplar.0.name);
-    }
-    text.extend(class.differences().map(|other| format!("warning: since the earlier grading, {other}\n")));
-    text
-}
-
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
-    use crate::grade::review::students;
-    use crate::grade::store::grades::SuiteGrade;
+    use crate::grade::store::grades::{Grading, SuiteGrade};
     use crate::results::Record;
 
     #[test]
@@ -113,7 +143,7 @@ mod tests {
         };
         for (points, median) in [(&[][..], 0.0), (&[111.0, 0.0], 55.5), (&[9.0, 1.0, 2.0], 2.0)] {
             let graded = points.iter().map(submission).collect();
-            let text = summary(&Class { grading: Grading::example([]), graded, earlier: None }, 0);
+            let text = summary::overview(&Class { grading: Grading::example([]), graded, scale: 1.0 });
             assert!(text.contains(&format!("median {median}\n")), "{text}");
         }
     }
@@ -122,13 +152,22 @@ mod tests {
     #[test]
     fn the_files_of_a_class_are_stable() {
         let dir = tempfile::tempdir().unwrap();
-        fs::write(dir.path().join("results.jsonl"), include_str!("sample.jsonl")).unwrap();
-        let (grading, graded) = log::read(&dir.path().join("results.jsonl")).unwrap();
-        let mut class = Class { grading, graded: graded.into_values().collect(), earlier: None };
-        save(&dir.path().join("submissions/ada/traces/t02.txt"), "1. server1 votes\n").unwrap();
-        let decided =
-            students::decide(&mut class, &Default::default(), None, &mut Default::default(), true).unwrap();
-        write(&class, &[], &decided.recipients, &[], dir.path()).unwrap();
+        let mut lines = include_str!("sample.jsonl").lines();
+        let grading = serde_json::from_str(lines.next().unwrap()).unwrap();
+        let class = Class {
+            grading,
+            graded: lines.map(|line| serde_json::from_str(line).unwrap()).collect(),
+            scale: 1.0,
+        };
+        let out = &dir.path().canonicalize().unwrap();
+        save(&out.join("submissions/ada/traces/t02.txt"), "1. server1 votes\n").unwrap();
+        for graded in &class.graded {
+            let heading =
+                recipients::heading(graded, &class, &[&Grade { grade: graded.earned(), ..Grade::default() }]);
+            write_one(graded, &class, &heading, "", out).unwrap();
+        }
+        write_class(&class, &BTreeMap::new(), &[], out).unwrap();
+
         let read = |path: &str| format!("== {path}\n{}", fs::read_to_string(dir.path().join(path)).unwrap());
         let each = |file: &str| {
             ["ada", "bob b", "cy", "dee"].map(|name| read(&format!("submissions/{name}/{file}")))

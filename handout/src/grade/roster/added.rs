@@ -1,4 +1,5 @@
-//! Keeps the columns that staff have added to a roster, such as `team`, and restores them in an export that lacks them.
+//! Restores what an export lacks: the columns that staff have added, such as `team`, and the students who have left, whose uploads
+//! still count for their teams.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,12 +13,11 @@ use super::{Roster, column};
 /// The columns of IDs that name an upload. Staff move their cells between students to correct a match.
 const HANDLES: [&str; 3] = ["github", "githubusername", "submission"];
 
-/// The columns that earlier rosters had and the current export lacks.
+/// The columns and the students of earlier rosters.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Added {
+pub(crate) struct Added {
     /// The headings by position.
-    pub(super) headings: BTreeMap<usize, String>,
-    /// These include students who are missing from the export, since it may cover only one section.
+    pub(crate) headings: BTreeMap<usize, String>,
     students: Vec<Record>,
 }
 
@@ -34,8 +34,8 @@ struct Record {
 }
 
 impl Added {
-    /// Returns the columns that a `new` export lacks. The old `roster` has this value restored.
-    pub(super) fn after(&self, roster: &Roster, new: &Table) -> Self {
+    /// Returns what is to be restored in a `new` export.
+    pub(super) fn after(roster: &Roster, new: &Table) -> Self {
         let old = &roster.table;
         let columns = || (0..old.header.len()).filter(|at| *at != roster.column);
         let lost = columns().filter(|at| is_added(old, *at, new));
@@ -52,19 +52,24 @@ impl Added {
                 cells: cells.collect(),
             }
         };
-        let mut students = Vec::from_iter(old.students().map(record));
-
-        let index = Index::new(old);
-        students.extend(self.students.iter().filter(|one| one.row(old, &index).is_none()).cloned());
-        Self { headings, students }
+        Self { headings, students: old.students().map(record).collect() }
     }
 
-    /// Inserts the columns into an export. A student who is new in it gets empty cells. Returns the earlier keys of its rows.
+    /// Inserts the columns and the former students into an export. A student who is new in it gets empty cells. Returns the earlier
+    /// keys of its rows.
     pub(super) fn restore(&self, table: &mut Table) -> BTreeMap<usize, String> {
         let index = Index::new(table);
         let mut records = BTreeMap::new();
         for record in self.students.iter().rev() {
-            records.extend(record.row(table, &index).map(|row| (row, record)));
+            let row = record.row(table, &index).unwrap_or_else(|| {
+                let cells = table
+                    .header
+                    .iter()
+                    .map(|heading| record.cells.get(&folded(heading)).cloned().unwrap_or_default());
+                table.rows.push(cells.collect());
+                table.rows.len() - 1
+            });
+            records.insert(row, record);
         }
 
         for (row, record) in &records {

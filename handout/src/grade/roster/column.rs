@@ -47,6 +47,7 @@ pub(super) fn find_again(table: &Table, heading: &str) -> Option<usize> {
         found.next().filter(|_| found.next().is_none())
     };
     only(&|other| other == heading)
+        .or_else(|| only(&|other| words(other) == words(heading)))
         .or_else(|| only(&|other| id(other).is_some() && id(other) == id(heading)))
         .or_else(|| only(&|other| title(other) == title(heading)))
 }
@@ -94,9 +95,7 @@ pub(super) fn find(table: &Table, name: Option<&str>) -> Result<Column> {
         (similar, all) => {
             let headings =
                 listed(if similar.is_empty() { &all } else { similar }.iter().map(|at| &table.header[*at]));
-            Column::New(Some(format!(
-                "the points are in a new column, not in an assignment of the roster ({headings}); `--column` names one"
-            )))
+            Column::New(Some(format!("`--column` has to name one of its assignments: {headings}")))
         }
     })
 }

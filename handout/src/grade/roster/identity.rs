@@ -6,14 +6,14 @@ use crate::grade::intake::origin::{Origin, Person};
 
 /// A roster, for finding people in it.
 #[derive(Clone, Copy)]
-pub(super) struct People<'a> {
-    pub(super) table: &'a Table,
-    pub(super) index: &'a Index,
+pub(crate) struct People<'a> {
+    pub(crate) table: &'a Table,
+    pub(crate) index: &'a Index,
 }
 
 impl People<'_> {
     /// Returns the rows of a person, or of a team that the platform treats as one.
-    pub(super) fn find(self, person: &Person) -> Option<Hit> {
+    pub(crate) fn find(self, person: &Person) -> Option<Hit> {
         let index = self.index;
         let team = || index.team(Key::Team, &person.name).or_else(|| index.team(Key::Group, &person.name));
         let renamed = || {
@@ -43,6 +43,11 @@ impl People<'_> {
         }
     }
 
+    /// Returns whether a platform's name for an upload is that of a team.
+    pub(crate) fn is_team(self, person: &Person) -> bool {
+        [Key::Team, Key::Group].into_iter().any(|key| self.index.team(key, &person.name).is_some())
+    }
+
     /// Finds the owner of a repository or of an attempt. Its IDs are the possible readings of one login.
     fn by_login(self, person: &Person) -> Option<Hit> {
         let index = self.index;
@@ -67,27 +72,32 @@ impl People<'_> {
 
     /// Returns whether a platform's name for an upload fits a row: the row's name in any order or with additions, one of its teams,
     /// or Moodle's name under anonymous marking. Former names count on both sides.
-    pub(super) fn may_be(self, row: usize, person: &Person) -> bool {
+    pub(crate) fn may_be(self, row: usize, person: &Person) -> bool {
         self.table.name(row).is_none()
             || self.is_called(row, person)
             || squeezed(&person.name) == "participant"
             || !self.index.has(Key::Moodle) && self.team_called(row, &person.name).is_some()
     }
 
-    pub(super) fn may_be_groups(self, [old, new]: [&Origin; 2], has_teams: bool) -> bool {
-        let ([before], [now]) = (&old.people[..], &new.people[..]) else { return false };
-        let are_other_files = old.attachment != new.attachment;
-        let Some(hit) = self.find(now) else { return are_other_files };
+    /// Returns the team that an upload is named after. Canvas names a group's upload so, and files it under one member. Moodle may put
+    /// the group before each member's name.
+    pub(crate) fn named_team(self, person: &Person, uploader: Option<usize>) -> Option<Hit> {
+        let name = &person.name;
+        if person.moodle.is_some() {
+            let groups = name.rmatch_indices('-').map(|(end, _)| &name[..end]);
+            let is_own_name =
+                uploader.is_some_and(|row| self.table.names(row).any(|own| squeezed(&own) == squeezed(name)));
+            return groups.filter(|_| !is_own_name).find_map(|group| self.index.team(Key::Team, group));
+        }
+        if person.canvas.is_none() || uploader.is_some_and(|row| self.is_called(row, person)) {
+            return None;
+        }
 
-        hit.rows.iter().any(|row| {
-            let has_team =
-                [Key::Team, Key::Group].iter().any(|key| !self.index.teams_of(*row, *key).is_empty());
-            // Canvas names a group's upload after the group, and Moodle may put the group before each member's name.
-            let are_groups = are_other_files && !self.is_called(*row, before) && !self.is_called(*row, now);
-            let has_prefix = now.moodle.is_some()
-                && self.table.names(*row).any(|own| fits(&own, &before.name) && fits(&own, &now.name));
-            (has_teams || has_team) && (are_groups || has_prefix)
-        })
+        // Canvas drops punctuation, so `1-11` and `11-1` have the same name.
+        let is_one_team =
+            |hit: &Hit| hit.rows.first().is_some_and(|row| self.index.with_teams(&[*row].into()) == hit.rows);
+        let own = uploader.and_then(|row| self.team_called(row, name));
+        own.or_else(|| self.index.get(Key::CanvasTeam, name).filter(is_one_team))
     }
 
     fn is_called(self, row: usize, person: &Person) -> bool {
@@ -95,7 +105,7 @@ impl People<'_> {
     }
 
     /// Returns the team or group of a row that Canvas would give this name.
-    pub(super) fn team_called(self, row: usize, name: &str) -> Option<Hit> {
+    fn team_called(self, row: usize, name: &str) -> Option<Hit> {
         [Key::Team, Key::Group].into_iter().find_map(|key| {
             let own = self.index.teams_of(row, key).iter().find(|team| squeezed(team) == squeezed(name))?;
             self.index.get(key, own)
@@ -103,7 +113,7 @@ impl People<'_> {
     }
 
     /// Decides between two readings of a name of Canvas, if only one has a user in the roster.
-    pub(super) fn choose_reading(self, origin: &mut Origin) {
+    pub(crate) fn choose_reading(self, origin: &mut Origin) {
         let (Some((other, attachment)), [person]) = (origin.other_reading, &mut origin.people[..]) else {
             return;
         };

@@ -92,16 +92,9 @@ impl Importer {
         Some(format!("{self:?} would not import the column `{heading}`: {why}"))
     }
 
-    /// Returns the reason why a row would be skipped. `most` is the maximum that the roster states.
-    pub(super) fn skips(
-        self,
-        table: &Table,
-        row: usize,
-        points: usize,
-        most: Option<f64>,
-    ) -> Option<&'static str> {
+    /// Returns the reason why a row would be skipped. Its grade may be above the maximum.
+    pub(super) fn skips(self, table: &Table, row: usize, is_above: bool) -> Option<&'static str> {
         let cell = |heading| table.column(heading).map_or("", |at| table.rows[row][at].trim());
-        let is_above = number(&table.rows[row][points]).zip(most).is_some_and(|(points, most)| points > most);
         match self {
             Self::Moodle if is_above => Some("Moodle skips a grade above the maximum"),
             Self::Moodle if cell("Grade can be changed").eq_ignore_ascii_case("No") => {

@@ -6,11 +6,11 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::table::{Role, Table, folded, numbers, words};
 
-pub(super) type Rows = BTreeSet<usize>;
+pub(crate) type Rows = BTreeSet<usize>;
 
 /// The kind of a key by which rows are found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Key {
+pub(crate) enum Key {
     Canvas,
     Moodle,
     GitHub,
@@ -34,15 +34,15 @@ pub(super) enum Key {
 }
 
 /// Returns the letters and digits of a name in lower case, as Canvas writes them.
-pub(super) fn squeezed(text: &str) -> String {
+pub(crate) fn squeezed(text: &str) -> String {
     words(text).concat()
 }
 
 impl Key {
-    pub(super) fn normal(self, text: &str) -> String {
+    pub(crate) fn normal(self, text: &str) -> String {
         match self {
             Self::Name | Self::FormerName | Self::CanvasTeam => squeezed(text),
-            Self::Team | Self::Group => text.trim().nfc().collect(),
+            Self::Team | Self::Group => text.trim().nfkc().collect(),
             Self::TeamWords | Self::GroupWords => words(text).join(" "),
             Self::SimilarTeam => {
                 let text = Self::Id.normal(text);
@@ -80,17 +80,17 @@ impl Key {
 
 /// The rows that an identifier fits.
 #[derive(Clone, Debug)]
-pub(super) struct Hit {
-    pub(super) rows: Rows,
+pub(crate) struct Hit {
+    pub(crate) rows: Rows,
     /// Whether they are one team. Otherwise several rows are an ambiguity.
-    pub(super) is_team: bool,
+    pub(crate) is_team: bool,
     /// The identifier, in words.
-    pub(super) source: String,
+    pub(crate) source: String,
 }
 
 impl Hit {
     /// Returns the rows that two identifiers share. If they contradict each other, it returns all of theirs, as an ambiguity.
-    pub(super) fn and(self, other: Self) -> Self {
+    pub(crate) fn and(self, other: Self) -> Self {
         let source = if self.source == other.source {
             self.source
         } else {
@@ -104,7 +104,7 @@ impl Hit {
     }
 
     /// Returns the rows of two meanings of one text. They are an ambiguity, unless one is a team that includes the other.
-    pub(super) fn or(self, other: Self) -> Self {
+    pub(crate) fn or(self, other: Self) -> Self {
         match (self.rows.is_superset(&other.rows), other.rows.is_superset(&self.rows)) {
             (true, _) => self,
             (_, true) => other,
@@ -119,9 +119,10 @@ impl Hit {
 
 /// See the module.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Index {
+pub(crate) struct Index {
     rows: BTreeMap<(Key, String), Rows>,
     keys: BTreeSet<Key>,
+    first_former: usize,
     /// The teams and groups of each row.
     teams: BTreeMap<(usize, Key), Vec<String>>,
 }
@@ -150,13 +151,15 @@ fn is_placeholder(cell: &str) -> bool {
         "unassigned",
         "0",
     ];
-    WORDS.contains(&folded(cell).as_str())
+    // Moodle has a sentence for it, which begins with one of these.
+    ["notamemberofanygroup", "memberofmorethanonegroup"].iter().any(|start| folded(cell).starts_with(start))
+        || WORDS.contains(&folded(cell).as_str())
         || cell.chars().all(|c| c.is_ascii_punctuation() || "–—".contains(c))
 }
 
 impl Index {
-    pub(super) fn new(table: &Table) -> Self {
-        let mut index = Self::default();
+    pub(crate) fn new(table: &Table) -> Self {
+        let mut index = Self { first_former: table.first_former, ..Self::default() };
         let canvas = table
             .column(if table.is_canvas() { "ID" } else { "Canvas ID" })
             .or_else(|| table.column("Canvas user ID"));
@@ -204,31 +207,27 @@ impl Index {
     }
 
     /// Returns whether the roster has identifiers of this kind.
-    pub(super) fn has(&self, key: Key) -> bool {
+    pub(crate) fn has(&self, key: Key) -> bool {
         self.keys.contains(&key)
     }
 
-    pub(super) fn get(&self, key: Key, text: &str) -> Option<Hit> {
-        let rows = self.rows.get(&(key, key.normal(text)))?.clone();
-        Some(Hit {
-            rows,
-            is_team: matches!(key, Key::Team | Key::Group),
-            source: format!("{} {text}", key.noun()),
-        })
-    }
-
-    /// Returns all sets of rows with a key of this kind.
-    pub(super) fn all(&self, key: Key) -> impl Iterator<Item = &Rows> {
-        self.rows.iter().filter(move |((other, _), _)| *other == key).map(|(_, rows)| rows)
+    pub(crate) fn get(&self, key: Key, text: &str) -> Option<Hit> {
+        let mut rows = self.rows.get(&(key, key.normal(text)))?.clone();
+        let is_team = matches!(key, Key::Team | Key::Group | Key::CanvasTeam);
+        // A student who has left gives way to one who is enrolled.
+        if !is_team && rows.first() < Some(&self.first_former) {
+            rows.retain(|row| *row < self.first_former);
+        }
+        Some(Hit { rows, is_team, source: format!("{} {text}", key.noun()) })
     }
 
     /// Returns the names of a row's teams or groups.
-    pub(super) fn teams_of(&self, row: usize, key: Key) -> &[String] {
+    pub(crate) fn teams_of(&self, row: usize, key: Key) -> &[String] {
         self.teams.get(&(row, key)).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the rows with their teammates.
-    pub(super) fn with_teams(&self, rows: &Rows) -> Rows {
+    pub(crate) fn with_teams(&self, rows: &Rows) -> Rows {
         let teams = rows.iter().flat_map(|row| self.teams_of(*row, Key::Team));
         teams
             .filter_map(|team| self.get(Key::Team, team))
@@ -238,7 +237,7 @@ impl Index {
     }
 
     /// Finds a team or a group by its name as it is spelled, or else by its words, if only one has these.
-    pub(super) fn team(&self, key: Key, text: &str) -> Option<Hit> {
+    pub(crate) fn team(&self, key: Key, text: &str) -> Option<Hit> {
         self.get(key, text).or_else(|| {
             let hit = self.get(if key == Key::Team { Key::TeamWords } else { Key::GroupWords }, text)?;
             let names: BTreeSet<_> = hit.rows.iter().map(|row| self.teams_of(*row, key)).collect();
@@ -247,13 +246,13 @@ impl Index {
     }
 
     /// Finds a student by any identifier.
-    pub(super) fn student(&self, text: &str) -> Option<Hit> {
+    pub(crate) fn student(&self, text: &str) -> Option<Hit> {
         let by_id = self.get(Key::Id, text).or_else(|| self.get(Key::Mailbox, text));
         by_id.into_iter().chain(self.get(Key::Name, text)).reduce(Hit::or)
     }
 
     /// Finds a student or a team. A group may be a tutorial group, so it is the last resort.
-    pub(super) fn any(&self, text: &str) -> Option<Hit> {
+    pub(crate) fn any(&self, text: &str) -> Option<Hit> {
         let hits = self.student(text).into_iter().chain(self.team(Key::Team, text));
         hits.reduce(Hit::or)
             .or_else(|| self.team(Key::Group, text))
@@ -261,7 +260,7 @@ impl Index {
     }
 
     /// Returns the rows that a name or its longest parts resemble, as in `lab1-ada-final`.
-    pub(super) fn suggest(&self, name: &str) -> Rows {
+    pub(crate) fn suggest(&self, name: &str) -> Rows {
         let words = words(name);
         let of_length = |length: usize| {
             let hits = words.windows(length).filter_map(|part| self.get(Key::Loose, &part.concat()));

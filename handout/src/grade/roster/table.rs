@@ -10,7 +10,7 @@ const MOST_TITLE_ROWS: usize = 30;
 
 /// The meaning of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub(crate) enum Role {
     /// A number, login or e-mail address.
     Id,
     Name,
@@ -33,7 +33,7 @@ pub(super) enum Role {
 }
 
 impl Role {
-    pub(super) fn of(heading: &str) -> Self {
+    pub(crate) fn of(heading: &str) -> Self {
         match folded(heading).as_str() {
             "id" | "sid" | "uid" | "netid" | "userid" | "studentid" | "studentnumber" | "idnumber"
             | "sisuserid" | "sisloginid" | "canvasid" | "canvasuserid" | "identifier"
@@ -43,8 +43,7 @@ impl Role {
             "student" | "name" | "fullname" | "studentname" => Self::Name,
             "firstname" | "givenname" | "first" => Self::FirstName,
             "lastname" | "surname" | "familyname" | "last" => Self::LastName,
-            "team" | "teamname" | "groupname" => Self::Team,
-            "group" => Self::Group,
+            "groupname" => Self::Team,
             "submitted" | "submittedat" | "submissiontime" | "submissiontimestamp" => Self::Submitted,
             "dayslate" => Self::DaysLate,
             "latenesshms" => Self::Lateness,
@@ -52,33 +51,48 @@ impl Role {
             "lastmodifiedsubmission" => Self::Modified,
             "grade" | "points" | "score" => Self::Grade,
             "maximumgrade" | "maxpoints" => Self::Maximum,
+            _ => Self::of_team(heading),
+        }
+    }
+
+    /// Reads `Team number` or `Project team`. A heading such as `Team project` or `Lab group` may or may not name teams.
+    fn of_team(heading: &str) -> Self {
+        let letters = folded(heading).replace(char::is_numeric, "");
+        let rest =
+            ["project", "lab"].iter().find_map(|start| letters.strip_prefix(start)).unwrap_or(&letters);
+        match rest {
+            _ if super::column::assignment(heading).is_some() => Self::Other,
+            "team" | "teams" | "teamname" | "teamnumber" | "teamnum" | "teamno" | "teamnr" | "teamid" => {
+                Self::Team
+            }
+            _ if letters.contains("team") || letters.contains("group") => Self::Group,
             _ => Self::Other,
         }
     }
 
-    pub(super) fn identifies(self) -> bool {
+    pub(crate) fn identifies(self) -> bool {
         matches!(self, Self::Id | Self::Name | Self::FirstName | Self::LastName)
     }
 }
 
 /// Returns the letters and digits of a text, in lower case and without accents.
-pub(super) fn folded(text: &str) -> String {
+pub(crate) fn folded(text: &str) -> String {
     text.nfkd().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns the words of a text in lower case.
-pub(super) fn words(text: &str) -> Vec<String> {
+pub(crate) fn words(text: &str) -> Vec<String> {
     let text: String = text.to_lowercase().nfc().collect();
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
 /// Returns the runs of digits in a text. They tell `Lab 1.1` from `Lab 11`, but not `Lab1` from `Lab 1`.
-pub(super) fn numbers(text: &str) -> Vec<&str> {
+pub(crate) fn numbers(text: &str) -> Vec<&str> {
     text.split(|c: char| !c.is_numeric()).filter(|digits| !digits.is_empty()).collect()
 }
 
 /// Reads a number with a decimal point or comma.
-pub(super) fn number(cell: &str) -> Option<f64> {
+pub(crate) fn number(cell: &str) -> Option<f64> {
     cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
 }
 
@@ -93,15 +107,17 @@ fn is_total(cell: &str) -> bool {
 
 /// See the module. All rows are as long as the header.
 #[derive(Clone, Debug)]
-pub(super) struct Table {
-    pub(super) header: Vec<String>,
-    pub(super) roles: Vec<Role>,
-    pub(super) rows: Vec<Vec<String>>,
-    pub(super) delimiter: u8,
+pub(crate) struct Table {
+    pub(crate) header: Vec<String>,
+    pub(crate) roles: Vec<Role>,
+    pub(crate) rows: Vec<Vec<String>>,
+    pub(crate) delimiter: u8,
+    /// The first row of the students whom only earlier rosters had.
+    pub(crate) first_former: usize,
     /// The rows that could not be read, in words.
-    pub(super) problems: Vec<String>,
+    pub(crate) problems: Vec<String>,
     /// The other names that students had in earlier rosters, by row.
-    pub(super) former_names: BTreeMap<usize, BTreeSet<String>>,
+    pub(crate) former_names: BTreeMap<usize, BTreeSet<String>>,
 }
 
 fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
@@ -117,7 +133,7 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
 
 impl Table {
     /// Finds the delimiter and the header: those that give the most columns that identify students.
-    pub(super) fn parse(text: &str) -> Result<Self> {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
         let candidates = (*b",;\t|").into_iter().flat_map(|delimiter| {
             records(text, delimiter).take(MOST_TITLE_ROWS).enumerate().map(move |(at, row)| {
                 let is_heading =
@@ -160,7 +176,15 @@ impl Table {
             }
         }
         let roles = header.iter().map(|heading| Role::of(heading)).collect();
-        let mut table = Self { roles, header, rows, delimiter, problems, former_names: BTreeMap::new() };
+        let mut table = Self {
+            roles,
+            header,
+            first_former: rows.len(),
+            rows,
+            delimiter,
+            problems,
+            former_names: BTreeMap::new(),
+        };
         if !table.is_worksheet() {
             let of_moodle =
                 table.roles.iter_mut().filter(|role| matches!(role, Role::Status | Role::Modified));
@@ -171,18 +195,18 @@ impl Table {
         Ok(table)
     }
 
-    pub(super) fn column(&self, heading: &str) -> Option<usize> {
+    pub(crate) fn column(&self, heading: &str) -> Option<usize> {
         self.header.iter().position(|other| folded(other) == folded(heading))
     }
 
     /// Returns the filled cells of a row that have a role.
-    pub(super) fn cells(&self, row: usize, role: Role) -> impl Iterator<Item = &str> {
+    pub(crate) fn cells(&self, row: usize, role: Role) -> impl Iterator<Item = &str> {
         let cells = self.rows[row].iter().zip(&self.roles).filter(move |(_, other)| **other == role);
         cells.map(|(cell, _)| cell.trim()).filter(|cell| !matches!(*cell, "" | "-"))
     }
 
     /// Returns whether a row is Canvas's row of maximum points.
-    pub(super) fn is_points_possible(&self, row: usize) -> bool {
+    pub(crate) fn is_points_possible(&self, row: usize) -> bool {
         let names = self.cells(row, Role::Name).chain(self.cells(row, Role::LastName));
         self.rows[row]
             .iter()
@@ -209,11 +233,16 @@ impl Table {
     }
 
     /// Returns the rows that are students.
-    pub(super) fn students(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn students(&self) -> impl Iterator<Item = usize> {
         (0..self.rows.len()).filter(|row| !self.is_points_possible(*row) && !self.is_footer(*row))
     }
 
-    pub(super) fn name(&self, row: usize) -> Option<String> {
+    /// Returns the students of the latest export.
+    pub(crate) fn enrolled(&self) -> impl Iterator<Item = usize> {
+        self.students().take_while(|row| *row < self.first_former)
+    }
+
+    pub(crate) fn name(&self, row: usize) -> Option<String> {
         let parts: Vec<&str> =
             self.cells(row, Role::FirstName).chain(self.cells(row, Role::LastName)).collect();
         self.cells(row, Role::Name)
@@ -223,29 +252,29 @@ impl Table {
     }
 
     /// Returns the name in a row, or else an ID.
-    pub(super) fn student(&self, row: usize) -> String {
+    pub(crate) fn student(&self, row: usize) -> String {
         self.name(row).or_else(|| self.cells(row, Role::Id).next().map(str::to_owned)).unwrap_or_default()
     }
 
     /// Returns a student's current name, and then the former ones.
-    pub(super) fn names(&self, row: usize) -> impl Iterator<Item = String> {
+    pub(crate) fn names(&self, row: usize) -> impl Iterator<Item = String> {
         self.name(row).into_iter().chain(self.former_names.get(&row).into_iter().flatten().cloned())
     }
 
     /// Returns whether it is an export of Canvas's gradebook.
-    pub(super) fn is_canvas(&self) -> bool {
+    pub(crate) fn is_canvas(&self) -> bool {
         ["ID", "Section"].iter().all(|heading| self.column(heading).is_some())
             && (self.column("SIS Login ID").is_some()
                 || (0..self.rows.len().min(3)).any(|row| self.is_points_possible(row)))
     }
 
     /// Returns whether it is a grading worksheet of Moodle.
-    pub(super) fn is_worksheet(&self) -> bool {
+    pub(crate) fn is_worksheet(&self) -> bool {
         self.column("Identifier").is_some() && self.roles.contains(&Role::Maximum)
     }
 
     /// Returns a student's number in a worksheet.
-    pub(super) fn participant(&self, row: usize) -> Option<u64> {
+    pub(crate) fn participant(&self, row: usize) -> Option<u64> {
         self.cells(row, Role::Id).find_map(|id| id.strip_prefix("Participant")?.trim().parse().ok())
     }
 }

@@ -2,19 +2,24 @@
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Result, bail};
-use format::{Handout, lab_of};
+use anyhow::{Result, bail, ensure};
+use format::{Files, GradedTree, Handout, is_graded, lab_of};
 
 use crate::console::note;
 use crate::generate;
+use crate::grade::folder::Folder;
 use crate::grade::intake::Course;
-use crate::grade::options::Options;
-use crate::labs::Labs;
+use crate::grade::settings::Settings;
+use crate::labs::{Labs, entry_of_tests};
 use crate::manifest::{self, Suite};
-use crate::sandbox::{Backend, jail};
-use crate::tree::Tree;
+use crate::sandbox::Backend;
+use crate::tree::{File, Tree};
+
+/// The grading folder's copies, which serve if the originals are gone.
+pub(crate) const HANDOUT: &str = "handout";
+const HIDDEN: &str = "hidden";
 
 /// See the module.
 #[derive(Debug)]
@@ -23,66 +28,124 @@ pub(crate) struct Exam {
     pub(crate) tree: Tree,
     pub(crate) handout: Handout,
     /// The files that are laid over it once a submission is compiled.
-    hidden: Option<Tree>,
+    pub(crate) hidden: Option<Tree>,
+    hidden_folder: Option<PathBuf>,
     /// The suites to run.
     pub(crate) suites: Vec<Suite>,
     /// The suites that students have.
     pub(crate) public: Vec<Suite>,
-    pub(crate) backend: Backend,
     labs: Labs,
 }
 
 impl Exam {
-    /// Reads it.
+    /// Reads the exam of a grading folder, unless its handout or its hidden tests are nowhere.
+    pub(crate) fn find(settings: &Settings, folder: &Folder) -> Result<Option<Self>> {
+        let place = |named: &Option<PathBuf>, copy| {
+            named.clone().into_iter().chain([folder.stored(copy)]).find(|path| path.exists())
+        };
+        let hidden = settings.hidden.as_ref().and_then(|_| place(&settings.hidden, HIDDEN));
+        let handout =
+            place(&settings.handout, HANDOUT).filter(|_| hidden.is_some() == settings.hidden.is_some());
+
+        let suites = settings.suites.as_deref().unwrap_or_default();
+        handout.map(|handout| Self::read(&handout, hidden.as_deref(), suites)).transpose()
+    }
+
+    /// Reads a handout, with the suites that are named or else the usual ones.
     ///
     /// # Errors
     ///
-    /// The handout is not clean; a submission could read the hidden tests; a suite is unknown.
-    pub(crate) fn read(options: &Options) -> Result<Self> {
-        jail::close_memory()?;
-        let backend = Backend::named(&options.conditions.isolation)?;
-        note(format!("isolation: {}", backend.describe()));
-
-        let (tree, handout) = match &options.handout {
-            Some(folder) => clean(folder)?,
-            None => {
-                let made = generate::build(&options.source, &options.selection)?;
-                (made.tree, made.description)
-            }
+    /// The handout is not clean; a suite is unknown; none is named, and several labs have some.
+    pub(crate) fn read(handout: &Path, hidden_folder: Option<&Path>, suites: &[String]) -> Result<Self> {
+        let (tree, handout) = clean(handout)?;
+        let mut exam = Self {
+            hidden: hidden_folder.map(|folder| hidden(folder, &handout)).transpose()?,
+            hidden_folder: hidden_folder.map(Path::to_owned),
+            suites: Vec::new(),
+            public: manifest::suites(&tree)?,
+            labs: Labs::read(&tree)?,
+            tree,
+            handout,
         };
-        let hidden =
-            options.hidden.as_deref().map(|folder| hidden(folder, &handout, &backend)).transpose()?;
-        let public = manifest::suites(&tree)?;
-        let labs = Labs::read(&tree)?;
-        let mut exam = Self { labs, backend, tree, handout, hidden, suites: Vec::new(), public };
-        exam.suites = chosen(manifest::suites(&exam.with_hidden(&exam.tree))?, &options.suites)?;
+        exam.suites = chosen(manifest::suites(&exam.with_hidden(&exam.tree))?, suites)?;
         Ok(exam)
     }
 
-    /// Adds further suites to run, as far as it has them.
-    pub(crate) fn include(&mut self, is_wanted: impl Fn(&str) -> bool) -> Result<()> {
-        let mut all = manifest::suites(&self.with_hidden(&self.tree))?;
-        all.retain(|suite| self.suites.contains(suite) || is_wanted(&suite.name));
-        self.suites = all;
+    /// Copies it into a grading folder.
+    pub(crate) fn keep(&self, folder: &Folder) -> Result<()> {
+        self.tree.sync(&folder.stored(HANDOUT), &|_| false)?;
+        self.hidden.iter().try_for_each(|hidden| hidden.sync(&folder.stored(HIDDEN), &|_| false))
+    }
+
+    /// Checks that no submission can read the hidden tests in a sandbox of this kind.
+    pub(crate) fn check_secrecy(&self, backend: &Backend) -> Result<()> {
+        let Some(folder) = &self.hidden_folder else { return Ok(()) };
+        let is_closed =
+            |folder: &Path| folder.metadata().is_ok_and(|data| data.permissions().mode() & 0o007 == 0);
+        ensure!(
+            backend.isolates() || backend.may_choose_user() && folder.ancestors().any(is_closed),
+            "hidden tests need a sandbox: here a submission could read them; install bubblewrap, or as root close `{}` to all \
+             others (`chmod go= …`)",
+            folder.display()
+        );
         Ok(())
     }
 
-    /// Chooses the suites of a grading that is continued, unless it lacks one of them.
-    pub(crate) fn continue_with(&mut self, names: &[String]) -> Result<()> {
-        if let Ok(suites) = chosen(manifest::suites(&self.with_hidden(&self.tree))?, names) {
-            self.suites = suites;
-        }
-        Ok(())
+    /// Returns a hash of the files that decide a suite's results: those that decide on points, except what only other suites use.
+    pub(crate) fn suite_hash(&self, suite: &Suite) -> Result<String> {
+        let whole = self.with_hidden(&self.tree);
+        let own = entry_of_tests(&suite.source);
+        let sources = whole.0.iter().filter(|(path, _)| entry_of_tests(path) == own);
+        let code = String::from_iter(sources.map(|(_, file)| portable::decode(&file.bytes)));
+
+        let of_own_lab = self.labs.needs(&lab_of(&suite.folder).map(str::to_owned).into_iter().collect());
+        let mut others = &self.labs.needs(&self.labs.names()) - &of_own_lab;
+        others.extend(
+            manifest::suites(&whole)?
+                .iter()
+                .filter_map(|other| entry_of_tests(&other.source))
+                .map(str::to_owned),
+        );
+        others.retain(|entry| {
+            let name = entry.trim_start_matches("tests/");
+            let uses =
+                [format!("mod {name};"), format!("{name}/"), format!("{name}.rs\""), format!("use {name}::")];
+            Some(&**entry) != own && !uses.iter().any(|text| code.contains(text))
+        });
+
+        let matters = |path: &str| {
+            let is_of_others = entry_of_tests(path).is_some_and(|entry| others.contains(entry));
+            is_graded(path)
+                && path != Handout::FILE
+                && !self.handout.student_files.contains_key(path)
+                && !is_of_others
+        };
+        let hashes = [&self.tree, &whole].map(|tree| {
+            let files = tree.0.iter().filter(|(path, _)| matters(path));
+            format::hash_files(files.map(|(path, file)| (path.as_str(), &*file.bytes, false)))
+        });
+        Ok(format::hash(hashes.concat().as_bytes()))
+    }
+
+    /// Returns the workspace to grade: the clean handout with a student's files in it.
+    pub(crate) fn with_work(&self, files: &Files) -> Tree {
+        let mut tree = self.tree.clone();
+        GradedTree::new(&self.handout, &self.files(), files)
+            .apply(&mut tree.0, |bytes| File { bytes, executable: false });
+        tree
+    }
+
+    fn files(&self) -> Files {
+        self.tree.0.iter().map(|(path, file)| (path.clone(), file.bytes.clone())).collect()
     }
 
     /// Returns the handout as uploads are compared with it.
     pub(crate) fn course(&self) -> Result<Course> {
         let graded =
             self.suites.iter().filter_map(|suite| lab_of(&suite.folder)).map(str::to_owned).collect();
-        let files = self.tree.0.iter().map(|(path, file)| (path.clone(), file.bytes.clone())).collect();
         Ok(Course {
             handout: self.handout.clone(),
-            files,
+            files: self.files(),
             needed: self.labs.with_prerequisites(&graded)?,
             optional: self
                 .handout
@@ -135,16 +198,6 @@ impl Exam {
     }
 }
 
-/// Returns a warning for a grading without `--suites`, if several labs count in it.
-pub(crate) fn several_labs(suites: &[Suite]) -> Option<String> {
-    let counted = || suites.iter().filter(|suite| !suite.is_optional);
-    let labs = BTreeSet::from_iter(counted().filter_map(|suite| lab_of(&suite.folder)));
-    let names = Vec::from_iter(counted().map(|suite| suite.name.as_str())).join(",");
-
-    (labs.len() > 1)
-        .then(|| format!("{} labs count toward this one grade; `--suites` chooses among {names}", labs.len()))
-}
-
 /// Reads a handout, if all its files are as they were made.
 fn clean(folder: &Path) -> Result<(Tree, Handout)> {
     let handout = Handout::read(folder)?;
@@ -155,17 +208,9 @@ fn clean(folder: &Path) -> Result<(Tree, Handout)> {
     Ok((generate::read_handout(folder)?, handout))
 }
 
-/// Reads hidden tests, if no submission can read them here.
-fn hidden(folder: &Path, handout: &Handout, backend: &Backend) -> Result<Tree> {
+fn hidden(folder: &Path, handout: &Handout) -> Result<Tree> {
     let hidden = Tree::read(folder, &|path| path.starts_with("target/"))?;
-    let is_closed = folder.metadata()?.permissions().mode() & 0o077 == 0;
-    if !(backend.isolates() || backend.may_choose_user() && is_closed) {
-        bail!(
-            "hidden tests need a sandbox: here a submission could read them; install bubblewrap, or as root close `{}` to all \
-             others (`chmod go= …`)",
-            folder.display()
-        );
-    }
+    ensure!(!hidden.0.is_empty(), "no hidden tests in `{}`", folder.display());
     if let Some(path) = hidden.0.keys().find(|path| handout.may_be_students(path)) {
         bail!("`{path}` among the hidden tests is a student's file");
     }
@@ -186,6 +231,14 @@ fn chosen(all: Vec<Suite>, names: &[String]) -> Result<Vec<Suite>> {
     }
     let is_chosen = |suite: &Suite| names.contains(&suite.name) || names.is_empty() && !suite.is_optional;
     let (chosen, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_chosen);
+
+    let labs = BTreeSet::from_iter(chosen.iter().filter_map(|suite| lab_of(&suite.folder)));
+    let all = Vec::from_iter(chosen.iter().map(|suite| suite.name.as_str())).join(",");
+    ensure!(
+        !names.is_empty() || labs.len() < 2,
+        "the handout has {} labs; choose what counts with `--suites`, among {all}",
+        labs.len()
+    );
     for suite in others.iter().filter(|_| names.is_empty()) {
         note(format!("`{}` is optional, and is graded only if `--suites` names it", suite.name));
     }
@@ -201,25 +254,52 @@ mod tests {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
         let made = generate::build(source, &format::Selection::default()).unwrap();
         let (public, labs) = (manifest::suites(&made.tree).unwrap(), Labs::read(&made.tree).unwrap());
-        let suites = chosen(public.clone(), &[]).unwrap();
-        let mut exam = Exam {
-            tree: made.tree,
-            handout: made.description,
-            hidden: None,
-            suites,
-            public,
-            labs,
-            backend: Backend::LimitsOnly,
-        };
+        let suites = chosen(public.clone(), &["part8".to_owned()]).unwrap();
+        let (tree, handout) = (made.tree, made.description);
+        let mut exam = Exam { tree, handout, hidden: None, hidden_folder: None, suites, public, labs };
         assert_eq!(Vec::from_iter(exam.course().unwrap().optional), ["labs/raft/src/lease_server.rs"]);
         exam.suites.clone_from(&exam.public);
         assert!(exam.course().unwrap().optional.is_empty());
     }
 
     #[test]
+    fn a_fix_changes_the_hashes_of_the_suites_that_use_its_file() {
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let selection =
+            format::Selection { labs: Some(["raft".to_owned()].into()), parts: "2-3".parse().ok() };
+        let made = generate::build(source, &selection).unwrap();
+        let (public, labs) = (manifest::suites(&made.tree).unwrap(), Labs::read(&made.tree).unwrap());
+        let (tree, handout) = (made.tree, made.description);
+        let mut exam =
+            Exam { tree, handout, hidden: None, hidden_folder: None, suites: public.clone(), public, labs };
+        let hashes =
+            |exam: &Exam| Vec::from_iter(exam.suites.iter().map(|suite| exam.suite_hash(suite).unwrap()));
+
+        for (path, expected) in [
+            ("tests/part3/figure8.rs", "part3"),
+            ("tests/part2.rs", "part2"),
+            ("tests/raftkit/src/lib.rs", "part2 part3"),
+            ("tests/support/src/lib.rs", "clientserver part2 part3"),
+            ("search/src/lib.rs", "clientserver part2 part3"),
+            ("labs/raft/README.md", ""),
+            ("HANDOUT.json", ""),
+        ] {
+            let before = hashes(&exam);
+            exam.tree.0.get_mut(path).unwrap().bytes.push(b'\n');
+            let after = hashes(&exam);
+            let changed =
+                (0..before.len()).filter(|at| before[*at] != after[*at]).map(|at| &*exam.suites[at].name);
+            assert_eq!(Vec::from_iter(changed).join(" "), expected, "{path}");
+        }
+    }
+
+    #[test]
     fn an_optional_suite_is_graded_only_if_it_is_named() {
         let source = generate::read_source(Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()).unwrap();
-        let all = manifest::suites(&source).unwrap();
+        let mut all = manifest::suites(&source).unwrap();
+        assert!(chosen(all.clone(), &[]).unwrap_err().to_string().contains("`--suites`"));
+
+        all.retain(|suite| suite.folder == "labs/raft");
         let left_out = |names: &[String]| -> Vec<String> {
             let graded = chosen(all.clone(), names).unwrap();
             all.iter().filter(|suite| !graded.contains(suite)).map(|suite| suite.name.clone()).collect()

@@ -15,8 +15,8 @@ use crate::grade::run::one::{Grader, Work};
 use crate::grade::run::slot::Locator;
 use crate::grade::run::time::Budget;
 use crate::grade::run::traces;
-use crate::grade::store::files::save;
 use crate::grade::store::grades::SuiteGrade;
+use crate::grade::store::stored;
 use crate::results::Record;
 
 /// The largest number of lines that a handler and three locations take.
@@ -32,19 +32,21 @@ pub(crate) fn add(
     grade: &mut SuiteGrade,
     budget: &mut Budget,
 ) -> Result<()> {
-    let Work { slot, tree, folder, .. } = *work;
-    let public = || grade.tests.iter().filter(|record| !grader.grading.is_hidden(&grade.suite, &record.test));
+    let Work { slot, tree, results, .. } = *work;
+    let folder = &results.place(work.hash, &grade.suite);
+    let public =
+        || grade.tests.iter().filter(|record| !results.grading.is_hidden(&grade.suite, &record.test));
     let wanted: BTreeSet<String> = public()
         .filter(|record| {
             has_suspect(record) && cluster::explained_by(&grade.suite, record, public()).is_none()
         })
         .map(|record| record.test.clone())
         .collect();
-    let suite = grader.exam.public.iter().find(|suite| suite.name == grade.suite && !wanted.is_empty());
+    let suite = grader.setup.exam.public.iter().find(|suite| suite.name == grade.suite && !wanted.is_empty());
     let (Some(suite), Some(lab), Some(reader)) = (suite, &grader.lab, &grader.reader) else { return Ok(()) };
     slot.forget_programs()?;
     slot.set(tree)?;
-    let program = slot.build_with_counters(suite, &grader.exam.packages(), budget)?;
+    let program = slot.build_with_counters(suite, &grader.setup.exam.packages(), budget)?;
     for record in grade.tests.iter_mut().filter(|record| wanted.contains(&record.test)) {
         let (Some(path), Some(old)) = (record.trace.clone(), locations(&record.block)) else { continue };
         let located = match &program {
@@ -61,7 +63,7 @@ pub(crate) fn add(
         };
         let new = said.lines().take(LINES_MAX).map(|line| format!("  {}", portable::printable(line)));
         record.block.splice(old, new);
-        save(&folder.join(&path), &trace)?;
+        stored::write_bytes(&folder.join(&path), &trace)?;
         traces::export(slot, lab, record, &trace, Path::new(&path), folder)?;
     }
     Ok(())

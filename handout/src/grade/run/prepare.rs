@@ -1,6 +1,5 @@
 //! Prepares what all submissions share: a slot for each job, in which the handout is compiled, and the tests with their points.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -9,21 +8,20 @@ use serde_json::{Value, json};
 
 use crate::cargo;
 use crate::console::note;
-use crate::grade::options::{HANDOUT, HIDDEN, Options};
 use crate::grade::run::build::Builder;
 use crate::grade::run::dependencies;
 use crate::grade::run::exam::Exam;
-use crate::grade::run::facts::Facts;
 use crate::grade::run::one::Grader;
 use crate::grade::run::slot::{Built, Refusal, Settings, Slot, Tools};
 use crate::grade::run::time::{Budget, Deadline};
-use crate::grade::store::grades::{Conditions, Grading, SCHEMA, Worth};
+use crate::grade::run::{Setup, Tester};
+use crate::grade::store::grades::{Conditions, Tests, Worth};
 use crate::grade::store::stored;
 use crate::harness::{self, MemoryLimit};
 use crate::manifest::Suite;
 use crate::results::{self, Record};
-use crate::sandbox;
 use crate::sandbox::jail::{self, Limits};
+use crate::sandbox::{self, Backend};
 
 /// The seconds for compiling the handout itself: it is trusted, there is much of it, and the machine may be slow.
 const HANDOUT_SECONDS: u64 = 4 * 3600;
@@ -31,70 +29,38 @@ const HANDOUT_SECONDS: u64 = 4 * 3600;
 /// The copy of the handout on which cargo runs outside the sandbox. No submission gets into it.
 const CLEAN: &str = "toolchain";
 
-/// The tests of each suite, with their points.
-type Tests = BTreeMap<String, Vec<Worth>>;
-
-/// Keeps the handout of a grading, since the repository moves on.
-pub(crate) fn keep_exam(options: &Options, exam: &Exam) -> Result<()> {
-    let link = options.out.join(HIDDEN);
-    let _not_there = fs::remove_file(&link);
-    if let Some(hidden) = &options.hidden {
-        std::os::unix::fs::symlink(hidden.canonicalize()?, link)?;
-    }
-    exam.tree.sync(&options.out.join(HANDOUT), &|_| false)
-}
-
-/// Makes the folder of the slots, and keeps other graders out of it while the returned file is open.
-pub(crate) fn lock(out: &Path) -> Result<fs::File> {
-    let scratch = out.join(".work");
-    fs::create_dir_all(&scratch).with_context(|| format!("cannot make `{}`", out.display()))?;
-    let file = fs::File::create(scratch.join("lock"))?;
-    // Some network file systems lack locks; grading continues without one.
-    if let Err(fs::TryLockError::WouldBlock) = file.try_lock() {
-        note(format!("waiting for another `grade` or `replay` in `{}` …", out.display()));
-        file.lock()?;
-    }
-    Ok(file)
-}
-
 /// Returns the first slot of a grading, and the viewer.
-pub(crate) fn for_replay(options: &Options, exam: &Exam) -> Result<(Slot, PathBuf)> {
-    let slot = slots(options, exam, 1)?[0].alone();
-    let lab = options.out.join(".work/lab");
+pub(crate) fn for_replay(setup: Setup<'_>) -> Result<(Slot, PathBuf)> {
+    let slot = slots(setup, &backend(setup)?)?[0].alone();
+    let lab = setup.folder.scratch().join("lab");
     if !lab.exists() {
         note("compiling the handout …");
-        build_lab(&slot, exam, &lab)?;
+        build_lab(&slot, setup.exam, &lab)?;
     }
     Ok((slot, lab.canonicalize().context("the handout has no viewer")?))
 }
 
-/// Prepares a grading with this number of jobs. Only a new handout is compiled, or one with new options.
-pub(crate) fn prepare<'a>(facts: &'a Facts, exam: &'a Exam, jobs: usize) -> Result<Grader<'a>> {
-    let options = facts.options;
-    let _lock = lock(&options.out)?;
-    let scratch = options.out.join(".work");
-    if let Some(earlier) = facts.earlier_folder().filter(|_| !scratch.join("slot-0").exists()) {
-        take_build(&earlier.join(".work"), &scratch);
-    }
-
-    let slots = slots(options, exam, jobs)?;
+/// Prepares the sandbox. Only a new handout is compiled.
+pub(crate) fn sandbox(setup: Setup<'_>) -> Result<Box<dyn Tester + '_>> {
+    let (exam, scratch) = (setup.exam, setup.folder.scratch());
+    let backend = backend(setup)?;
+    let slots = slots(setup, &backend)?;
     let first = slots[0].alone();
-    let only = if facts.completing().is_some() { &[] } else { &options.only[..] };
+
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
-        "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites, "only": only,
-        "isolation": exam.backend.describe(), "reads": Worth::VERSION, "selection": selection(exam),
+        "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites,
+        "isolation": backend.describe(), "selection": selection(exam),
     });
-
     let file = scratch.join("prepared.json");
     let (lab, reader) = (scratch.join("lab"), scratch.join("coverage"));
-    let mut kept: Value = stored::read(&file, 1).unwrap_or_default();
+    let mut kept: Value = stored::read(&file).unwrap_or_default();
     let is_new = kept["key"] != key;
     if is_new {
         note("compiling the handout …");
         let _not_there = fs::remove_file(&reader);
         build_lab(&first, exam, &lab)?;
-        kept = json!({ "key": key, "tests": ask(&first, exam, only)? });
+        kept = json!({ "key": key, "tests": ask(&first, exam)? });
     }
     for slot in slots[1..].iter().filter(|slot| is_new || !slot.has_build()) {
         slot.copy_from(&first)?;
@@ -110,39 +76,34 @@ pub(crate) fn prepare<'a>(facts: &'a Facts, exam: &'a Exam, jobs: usize) -> Resu
             note(format!("feedback will have only inferred source locations: {error:#}"));
         }
     }
-    let reader = reader.canonicalize().ok().filter(|_| wants_lines);
 
-    let grading = Grading {
-        record: "grading".to_owned(),
-        schema: SCHEMA,
-        version: exam.handout.edition.version.clone(),
-        hash: exam.handout.edition.hash.clone(),
-        grading_hash: exam.handout.edition.grading_hash.clone(),
-        hidden: exam.hidden_hash(),
-        only: only.to_vec(),
-        conditions: Some(Conditions { isolation: exam.backend.describe().into(), ..options.conditions }),
-        suites: serde_json::from_value(kept["tests"].take()).context("`prepared.json` is damaged")?,
-        ..Grading::default()
-    };
-    Ok(Grader { options, exam, grading, slots, lab: lab.canonicalize().ok(), reader, _lock })
+    Ok(Box::new(Grader {
+        setup,
+        tests: serde_json::from_value(kept["tests"].take()).context("`prepared.json` is damaged")?,
+        slots,
+        lab: lab.canonicalize().ok(),
+        reader: reader.canonicalize().ok().filter(|_| wants_lines),
+    }))
 }
 
-/// Copies the build of an earlier grading, so that only what has changed is compiled. The record of the build comes last.
-fn take_build(from: &Path, to: &Path) {
-    let names = ["slot-0", "lab", "coverage", "prepared.json"];
-    let mut present = names.into_iter().filter(|name| from.join(name).exists());
-    let _otherwise_compiled = present.try_for_each(|name| stored::copy(&from.join(name), &to.join(name)));
+fn backend(setup: Setup<'_>) -> Result<Backend> {
+    jail::close_memory()?;
+    let backend = Backend::named(&setup.conditions.isolation)?;
+    note(format!("isolation: {}", backend.describe()));
+    setup.exam.check_secrecy(&backend)?;
+    Ok(backend)
 }
 
-fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
-    let scratch = &options.out.join(".work");
+fn slots(setup: Setup<'_>, backend: &Backend) -> Result<Vec<Slot>> {
+    let Setup { folder, exam, conditions, jobs } = setup;
+    let scratch = &folder.scratch();
     // The handout names its toolchain and its dependencies.
     let place = scratch.join(CLEAN);
     exam.tree.sync(&place, &|_| false)?;
     let tools = Tools::find(&place)?;
     dependencies::fetch(&place, &selection(exam))?;
 
-    let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = options.conditions;
+    let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = *conditions;
     // The harness of handouts before 2026.6 fits its searches to a quarter of the address space, and knows of no other limit.
     let is_old = harness::memory_limit(&exam.tree)? == MemoryLimit::AddressSpace;
     let settings = Settings {
@@ -161,7 +122,7 @@ fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
         },
         compile_mib: compile_memory_mib.unwrap_or(memory_mib),
         seed,
-        closed: options.hidden.is_some() && !exam.backend.isolates(),
+        closed: exam.hides() && !backend.isolates(),
     };
     note(format!("memory: {}", sandbox::describe_memory(&settings.limits)));
 
@@ -171,7 +132,7 @@ fn slots(options: &Options, exam: &Exam, jobs: usize) -> Result<Vec<Slot>> {
             let share = (own.len() / jobs).max(1);
             // Each job has processors of its own, so that more jobs do not slow down a test.
             let mine = own.iter().cycle().skip(number * share).take(share.min(own.len())).copied().collect();
-            Slot::new(scratch, number, mine, &exam.backend, &settings)
+            Slot::new(scratch, number, mine, backend, &settings)
         })
         .collect()
 }
@@ -207,7 +168,7 @@ fn budget() -> Budget {
 }
 
 /// Compiles the handout, and learns the tests and their points by running the skeleton.
-fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
+fn ask(first: &Slot, exam: &Exam) -> Result<Tests> {
     let mut tests = Tests::new();
     let mut builder = Builder::new(first, exam, &exam.tree, budget());
     for (suite, number) in exam.suites.iter().zip(1..) {
@@ -215,13 +176,10 @@ fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
         let mut public = Vec::new();
         if exam.hides() && exam.public.iter().any(|public| public.name == suite.name) {
             first.set(&exam.tree)?;
-            public = run_skeleton(first, exam, suite, first.build_suite(suite, false, &mut budget())?, only)?;
+            public = run_skeleton(first, exam, suite, first.build_suite(suite, false, &mut budget())?)?;
         }
 
-        let records = run_skeleton(first, exam, suite, builder.suite(suite)?, only)?;
-        if records.is_empty() {
-            continue;
-        }
+        let records = run_skeleton(first, exam, suite, builder.suite(suite)?)?;
         let is_hidden = |test: &str| exam.hides() && public.iter().all(|record| record.test != test);
         let worth = records.into_iter().map(|record| Worth {
             hidden: is_hidden(&record.test),
@@ -230,20 +188,11 @@ fn ask(first: &Slot, exam: &Exam, only: &[String]) -> Result<Tests> {
         });
         tests.insert(suite.name.clone(), worth.collect());
     }
-    if tests.is_empty() {
-        bail!("no test has a name with {} in it", only.join(" or "));
-    }
     Ok(tests)
 }
 
 /// Runs a compiled suite on the skeleton.
-fn run_skeleton(
-    slot: &Slot,
-    exam: &Exam,
-    suite: &Suite,
-    built: Built,
-    only: &[String],
-) -> Result<Vec<Record>> {
+fn run_skeleton(slot: &Slot, exam: &Exam, suite: &Suite, built: Built) -> Result<Vec<Record>> {
     let program = match built {
         Built::Yes(program) => program,
         Built::No(Refusal { why, .. }) => {
@@ -251,10 +200,10 @@ fn run_skeleton(
         }
     };
     slot.set(&exam.tree)?;
-    let run = slot.run(suite, &program, only, Deadline::default())?;
+    let run = slot.run(suite, &program, Deadline::default())?;
     let text = run.ended.told.map_err(|wrong| anyhow!("the skeleton's results are wrong: {wrong}"))?;
     let records = results::parse(&text).context("the skeleton's results are wrong")?;
-    if records.is_empty() && only.is_empty() {
+    if records.is_empty() {
         let (end, stderr) = (run.ended.end, run.ended.stderr);
         bail!("the suite `{}` sent no results in the sandbox ({end:?}):\n{stderr}", suite.name);
     }

@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use crate::grade::report::cluster;
 use crate::grade::run::slot::Slot;
-use crate::grade::store::files::save;
+use crate::grade::store::stored;
 use crate::results::Record;
 
 /// The largest trace that is kept, and the largest page of one.
@@ -33,7 +33,7 @@ pub(crate) fn keep(
     let Some(trace) = record.trace.take() else { return Ok(()) };
     let Some(bytes) = slot.left(&trace, MOST_TRACE) else { return Ok(()) };
     let path = path(suite, &record.test);
-    save(&folder.join(&path), &bytes)?;
+    stored::write_bytes(&folder.join(&path), &bytes)?;
     cluster::note_rule(record, &bytes);
     if let Some(lab) = lab {
         export(slot, lab, record, &bytes, Path::new(&path), folder)?;
@@ -56,7 +56,7 @@ pub(crate) fn export(
     {
         if let Some(bytes) = slot.export(lab, trace, format, most)? {
             let path = path.with_extension(ending);
-            save(&folder.join(&path), bytes)?;
+            stored::write_bytes(&folder.join(&path), bytes)?;
             *named = Some(path.display().to_string());
         }
     }

@@ -10,16 +10,16 @@ use crate::console::note;
 
 /// Writes a file. If a person has put it there or edited it, that one is renamed first.
 pub(crate) fn save(path: &Path, bytes: impl AsRef<[u8]>) -> Result<()> {
-    let kept = output::write_over(path, bytes.as_ref());
+    let bytes = bytes.as_ref();
+    if fs::read(path).is_ok_and(|old| old == bytes && output::was_written(path, bytes)) {
+        return Ok(());
+    }
+
+    let kept = output::write_over(path, bytes);
     if let Some(kept) = kept.with_context(|| format!("cannot write `{}`", path.display()))? {
         tell(path, &kept);
     }
     Ok(())
-}
-
-/// Copies a file as [`save`] writes one.
-pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
-    save(to, fs::read(from).with_context(|| format!("cannot copy `{}`", from.display()))?)
 }
 
 /// Deletes a file that is outdated. If a person has put it there or edited it, it is renamed instead.

@@ -1,10 +1,9 @@
-//! The test results in a grading folder. No mark is applied to what is stored here.
+//! The facts in a grading folder: the uploads, their files and their results. No mark is applied to what is stored here.
 
-pub(super) mod class;
-pub(super) mod downloads;
-pub(super) mod earlier;
 pub(super) mod files;
 pub(super) mod grades;
-pub(super) mod log;
+pub(super) mod results;
 pub(super) mod shard;
 pub(super) mod stored;
+pub(super) mod uploads;
+pub(super) mod work;

@@ -1,4 +1,4 @@
-//! Reads and writes the files in which a folder of results remembers its earlier runs.
+//! Reads and writes the files in which a grading folder remembers its earlier runs.
 
 use std::fs;
 use std::path::Path;
@@ -8,20 +8,25 @@ use anyhow::{Context, Result, ensure};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::grade::store::files;
-
-/// Reads a JSON file whose format is at most `schema`.
-pub(crate) fn read<T: DeserializeOwned>(path: &Path, schema: u32) -> Result<T> {
+pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<T> {
     let name = path.display();
     let text = portable::read_text(path).with_context(|| format!("cannot read `{name}`"))?;
-    let is_known = format::newer_schema(&text, schema).is_none();
-    ensure!(is_known, "`{name}` has a newer format; use a newer version of this program");
     serde_json::from_str(&text).with_context(|| format!("`{name}` is damaged"))
+}
+
+pub(crate) fn read_if_present<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
+    path.exists().then(|| read(path)).transpose()
 }
 
 /// Replaces a JSON file in one step, so that an interrupted run leaves the old one.
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<()> {
-    files::save(path, serde_json::to_vec(value)?)
+    write_bytes(path, serde_json::to_vec(value)?)
+}
+
+/// Replaces any other file that only the grader writes.
+pub(crate) fn write_bytes(path: &Path, bytes: impl AsRef<[u8]>) -> Result<()> {
+    portable::output::replace(path, bytes.as_ref())
+        .with_context(|| format!("cannot write `{}`", path.display()))
 }
 
 /// Replaces a file or a folder of a build by a copy with the same times and permissions. An interrupted run leaves no partial copy there.

@@ -1,253 +1,241 @@
-//! A fresh or an outdated export loses no grade, column or scale.
+//! The platforms' exports, the grades in them, and the files that the platforms take back.
 
-use std::fs;
+use super::folder::{CANVAS, Folder, LATE, WORKSHEET};
 
-use super::folder::{CANVAS, Folder};
-use crate::grade::mark;
-use crate::grade::options::Outcome;
-use crate::grade::run::facts::Facts;
+#[test]
+fn a_gradebook_has_the_columns_that_its_platform_expects() {
+    for (roster, expected) in [
+        (
+            "Student,team,ID,SIS Login ID,Section,Notes,email,Lab (7),Final Score,TA\nA,Red,1,a,X,n,a@x,,9,t",
+            "Student,ID,SIS Login ID,Section,Lab (7)\nA,1,a,X,30\n",
+        ),
+        (
+            "LastName,FirstName,ID,SIS Login ID,Section,Lab (7)\nÅ,B,1,a,X,",
+            "LastName,FirstName,ID,SIS Login ID,Section,Lab (7)\nÅ,B,1,a,X,30\n",
+        ),
+        (
+            "Username;End-of-Line Indicator;team\n#a;#;Red",
+            "Username,Lab Points Grade,End-of-Line Indicator\n#a,30,#\n",
+        ),
+        ("Username,team,Lab [Total Pts: 10] |7\na,Red,", "Username,Lab [Total Pts: 10] |7\na,7.5\n"),
+        (
+            "Lab (7),Quiz,SECTION,id,student\n40,5,,,Points Possible\n,4,X,1,A",
+            "Student,ID,Section,Lab (7)\nPoints Possible,,,40\nA,1,X,30\n",
+        ),
+        ("id,name,team,Quiz\na,É,Red,4", "\u{feff}id,name,Lab\na,É,30\n"),
+        ("id;name;max points\na;=1+1;2,5", "id;name;Lab\na;'=1+1;1,88\n"),
+    ] {
+        let mut out = Folder::new(roster, "");
+        assert_eq!(out.with("--column=Lab").grade(&[("a.zip", 30)]).read("gradebook.csv"), expected);
+        assert!(out.is_final, "{}", out.flags());
+    }
 
-fn export(a: &str, b: &str) -> String {
+    // Moodle's importer demands the time of the grade, and stores any feedback that a worksheet has.
+    let roster = format!(
+        "{WORKSHEET},Status,Last modified (grade),Feedback comments\nParticipant 1,A,,100,Submitted,-,old"
+    );
+    let book = Folder::new(roster, "").grade(&[("a.zip", 30)]).read("gradebook.csv");
+    assert_eq!(book, format!("{WORKSHEET},Last modified (grade)\nParticipant 1,A,75,100,-\n"));
+}
+
+#[test]
+fn canvas_gets_one_assignment_however_its_export_was_saved() {
+    let export = "Student|ID|SIS Login ID|Section|Lab 0 (7)|Lab 1 (8)\n|||||Manual Posting\n    Points Possible||||10.00|5.00\n\
+                  \"Lee, Kim\"|11|kl1|A|9.50|\n\"Lee, Kim\"|12|kl2|A||\n\"Roe, Zoë\"|13|zr|A||EX\n";
+    let expected = "Student,ID,SIS Login ID,Section,Lab 1 (8)\n    Points Possible,,,,5.00\n\"Lee, Kim\",11,kl1,A,0\n\"Lee, Kim\",12,kl2,A,1\n";
+    for delimiter in [",", ";", "\t"] {
+        for saved in [
+            export.to_owned(),
+            format!("sep=|\nStudent|grades, spring\n||\n\n{}||\n", export.replace('\n', "||\n")),
+        ] {
+            let mut out = Folder::new(saved.replace('|', delimiter), "");
+            assert_eq!(
+                out.with("--column=lab 1")
+                    .grade(&[("leekim_12_500_a.zip", 8)])
+                    .gives("0 1 0", "")
+                    .read("gradebook.csv"),
+                expected
+            );
+        }
+    }
+}
+
+#[test]
+fn an_unusable_export_is_refused_with_advice() {
+    for (text, advice) in [
+        ("", "no header row"),
+        ("ada@gmail.com,7\n", "no header row"),
+        ("id\n", "no student"),
+        ("name,id\nLee, Kim,7\n", "more cells"),
+        ("PK\u{3}\u{4}", "save it as CSV"),
+        (
+            &format!("{CANVAS},Quiz (7),Lab (8)\nA,1,a,X,,"),
+            "`--column` has to name one of its assignments: Quiz (7), Lab (8)",
+        ),
+    ] {
+        let error =
+            Folder::new(text, "").download(&[("a.zip", 30)]).try_run(&["in", "export.csv"]).unwrap_err();
+        assert!(error.contains(advice), "{error}");
+    }
+
+    let mut out = Folder::new("login\na", "");
+    assert!(out.grade(&[("a.zip", 30)]).try_run(&["g/gradebook.csv"]).is_err());
+    assert!(out.run(&[]).try_run(&["g/students.csv"]).unwrap_err().contains("the grader wrote it"));
+}
+
+#[test]
+fn a_column_that_the_platform_would_not_import_is_flagged() {
+    for (roster, column, flag) in [
+        (format!("{WORKSHEET}\nParticipant 1,A,,40"), "Lab", "reads `Grade` only"),
+        (format!("{CANVAS}\nA,1,a,X"), "Final Score", "for a total"),
+        (format!("{CANVAS},Quiz (7)\nA,1,a,X,"), "Lab", "one of its assignments"),
+        ("Name,ID,SIS Login ID,Section\nA,1,a,X".to_owned(), "Lab", "as it exports them"),
+    ] {
+        Folder::new(roster, "").with(&format!("--column={column}")).grade(&[("a.zip", 40)]).gives("40", flag);
+    }
+}
+
+#[test]
+fn teams_are_read_under_their_usual_headings() {
+    for heading in [
+        "Team",
+        "Teams",
+        "Team number",
+        "Team No.",
+        "Team ID",
+        "TeamID",
+        "Team #",
+        "Project team",
+        "group_name",
+        "Lab 3 team",
+    ] {
+        Folder::new(format!("login,{heading}\na,1\nb,１\nc,2"), "")
+            .grade(&[("a.zip", 40)])
+            .gives("40 40 0", "");
+    }
+
+    // These may be the points of another assignment.
+    Folder::new("login,Team project\na,9\nb,9", "").grade(&[("a.zip", 40), ("b.zip", 20)]).gives("40 20", "");
+    Folder::new("login,Team (7),Grade\na,9,\nb,9,", "").grade(&[("a.zip", 40)]).gives("40 0", "");
+}
+
+#[test]
+fn moodles_sentences_about_groups_make_no_team() {
+    for sentence in ["Not a member of any group", "Member of more than one group"] {
+        let group = format!("\"{sentence}, so unable to make submissions.\"");
+        let mut out = Folder::new(
+            format!("{WORKSHEET},Group\nParticipant 1,A,,40,{group}\nParticipant 2,B,,40,{group}"),
+            "",
+        );
+        out.grade(&[("a.zip", 40)]).gives("40 0", "");
+    }
+}
+
+#[test]
+fn added_columns_survive_exports_in_any_order_and_without_some_students() {
+    let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,Red\nB,2,b,X,\nC,3,c,X,Red"), "");
+    out.grade(&[("a_1_5_a.zip", 40)]).gives("40 0 40", "");
+    for (rows, grades) in [
+        ("C,3,c,X\nA,1,a,X\nB,2,b,X", "40 40 0"),
+        ("A,1,a,X\nC,4,namesake,X", "40 0"),
+        ("A,1,a,X\nRenamed,3.0,other,X", "40 40"),
+    ] {
+        out.export(format!("{CANVAS}\n{rows}")).gives(grades, "");
+    }
+    out.export(format!("{CANVAS},team\nA,1,a,X,\nRenamed,3,other,X,")).gives("40 0", "");
+
+    let canvas = format!("{CANVAS}\nA,1,a,X");
+    for (export, heading, cell, marks, upload, grade) in [
+        (&*canvas, "submitted", "2026-02-11 12:00", LATE, "a_LATE_1_5_a.zip", "36"),
+        (&canvas, "Lateness (H:M:S)", "50:00:00", LATE, "a.zip", "28"),
+        (&canvas, "GitHub", "octo", "", "octo.zip", "40"),
+        ("id\n1", "name", "Ada", "", "Ada.zip", "40"),
+        ("id\n1", "max points", "100", "", "1.zip", "100"),
+        ("name\nAda", "group", "Red", "", "Red.zip", "40"),
+    ] {
+        let mut out =
+            Folder::new(format!("{heading},{}", export.replace('\n', &format!("\n{cell},"))), marks);
+        out.grade(&[(upload, 40)]).gives(grade, "").export(export).gives(grade, "");
+    }
+}
+
+fn with_grades(a: &str, b: &str) -> String {
     format!("{CANVAS},Lab (7)\nA,1,a,X,{a}\nB,2,b,X,{b}")
 }
 
 #[test]
-fn a_grade_that_was_changed_on_the_platform_stays() {
-    for is_old_folder in [false, true] {
-        let mut out = Folder::new(export("", ""), "").with("--out-of=100");
-        out.grade(&[("a.zip", 20)]).gives("20 0", "");
-        if is_old_folder {
-            let mut kept: serde_json::Value = serde_json::from_str(&out.read("roster.json")).unwrap();
-            kept.as_object_mut().unwrap().remove("history").unwrap();
-            fs::write(out.path().join("roster.json"), kept.to_string()).unwrap();
-        }
-        out.roster = export("90.00", "0.00");
-        let uploads = [("a.zip", 20), ("b.zip", 30)];
-        out.grade(&uploads).gives("? 30", "its 90 stays");
-        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["75"]);
-        out.regrade().grade(&uploads).gives("? 31", "its 90 stays");
-        out.roster = export("", "75");
-        out.mark().gives("20 30", "");
+fn somebody_elses_grade_stays_until_it_is_overwritten() {
+    let mut out = Folder::new(with_grades("15.00", ""), "");
+    out.with("--column=Lab")
+        .grade(&[("a.zip", 30), ("b.zip", 20)])
+        .gives("30? 20", "the platform has 15")
+        .imports("20");
+    out.review().gives("30 20", "").imports("20");
+    assert!(out.read("submissions/a/feedback.txt").starts_with("a: 15 of 40"));
+
+    out.mark("[[overwrite]]\nstudents = ['a']\nplatform_grade = '15'").imports("30 20");
+    out.export(with_grades("30.00", "25.00")).gives("30 20", "").imports("");
+    out.run(&["--handout", "fixed"]).gives("33 23?", "the platform has 25").imports("33");
+
+    // An older export does not show that the edit is gone.
+    out.export(with_grades("15.00", "")).imports("33");
+}
+
+#[test]
+fn a_grade_that_staff_set_back_after_an_import_stays() {
+    let mut out = Folder::new(with_grades("", ""), "");
+    out.grade(&[("a.zip", 30)]).imports("30 0").export(with_grades("30.00", "0.00"));
+    out.grade(&[("b.zip", 20)]).imports("20").export(with_grades("30.00", "20.00")).imports("");
+    out.export(with_grades("30.00", "0.00")).imports("");
+}
+
+#[test]
+fn a_grade_that_returns_to_the_exported_one_is_written_again() {
+    let mut out = Folder::new(with_grades("", ""), "");
+    out.grade(&[("a.zip", 30)]).export(with_grades("30.00", "0.00")).imports("");
+    out.run(&["--handout", "fixed"]).imports("33").run(&["--handout", "old"]).imports("30");
+}
+
+#[test]
+fn a_rounded_grade_is_the_graders_own() {
+    for (exported, imported) in [("1.1", "1.2"), ("1", "1.2"), ("1.10", ""), ("1.0", "")] {
+        let sheet = |grade| format!("Identifier,Full name,Maximum Grade,Grade\nParticipant 1,A,1.5,{grade}");
+        let mut out = Folder::new(sheet(""), "");
+        out.grade(&[("a.zip", 29)]).imports("1.09").export(sheet(exported));
+        out.run(&["--handout", "fixed"]).imports(imported);
     }
 }
 
 #[test]
-fn so_does_one_that_was_typed_before_the_first_run() {
-    let mut out = Folder::new(export("25", "30"), "").with("--column=Lab");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]).gives("? 30", "its 25 stays");
-    assert_eq!(out.imported(), [None, None]);
-
-    assert_eq!(out.uncomment().gives("20 30", "").imported(), [Some("20".to_owned()), None]);
-}
-
-#[test]
-fn a_flagged_grade_is_imported_only_after_its_review() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 0), ("b.zip", 30)]).gives("0? 30", "RAR");
-    assert_eq!(out.imported(), [None, Some("30".to_owned())]);
-    assert!(out.read("submissions/a/feedback.txt").contains("provisional"));
-
-    assert_eq!(out.paste().gives("0 30", "").last_column("gradebook.csv"), ["0", "30"]);
-    assert!(!out.read("submissions/a/feedback.txt").contains("provisional"));
-}
-
-#[test]
-fn a_typed_grade_stays_although_an_earlier_release_would_have_replaced_it() {
-    let mut out = Folder::new(export("25", ""), "[[overwrite]]\nstudent = 'a'\nplatform_grade = 25")
-        .with("--column=Lab");
-    out.grade(&[("a.zip", 30), ("b.zip", 30)]).gives("30 30", "");
-    out.marks.clear();
-    fs::remove_file(out.path().join(portable::output::RECORD)).unwrap();
-
-    assert!(mark(out.path(), &out.prepare().outcome).unwrap());
-    assert_eq!(out.imported(), [None, Some("30".to_owned())]);
-}
-
-#[test]
-fn a_run_without_a_new_export_imports_no_grade_twice() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.roster = export("20", "30");
-    out.mark();
-
-    fs::write(out.path().join("marks.toml"), "[[deduct]]\nsubmissions = ['b']\npoints = 5\nwhy = ''")
-        .unwrap();
-    assert!(mark(out.path(), &Outcome::default()).unwrap());
-    assert_eq!(out.imported(), [None, Some("25".to_owned())]);
-}
-
-#[test]
-fn the_gradebook_is_no_roster() {
-    let mut out = Folder::new(export("", ""), "");
-    let mut options = out.grade(&[("a.zip", 0), ("b.zip", 30)]).prepare();
-    options.outcome.gradebook.roster = Some(out.path().join("gradebook.csv"));
-    assert!(format!("{:#}", Facts::read(&options).unwrap_err()).contains("may have left students out"));
-}
-
-#[test]
-fn a_grade_that_was_never_in_a_gradebook_is_not_the_graders() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 0), ("b.zip", 30)]);
-    out.roster = export("0", "30");
-    assert_eq!(out.grade(&[("a.zip", 20), ("b.zip", 30)]).gives("? 30", "its 0 stays").imported()[0], None);
-}
-
-#[test]
-fn a_grade_of_an_older_gradebook_is_replaced_only_if_that_was_imported() {
-    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
-        let mut out = Folder::new(export("", ""), "");
-        out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-        out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
-        out.mark().gives("15 25", "");
-        out.roster = export("20", b);
-        out.mark().gives(points, reason);
-        out.paste().changes(&[]);
-        out.accept().gives("15 25", "");
+fn the_column_is_found_again_and_another_keeps_its_grades() {
+    let mut out = Folder::new(format!("{CANVAS},Quiz (6),Lab (7)\nA,1,a,X,30,"), "");
+    out.with("--column=Lab").grade(&[("a.zip", 30)]);
+    for heading in ["Raft (7)", "Raft（7）"] {
+        out.export(format!("{CANVAS},Quiz (6),{heading}\nA,1,a,X,30,9")).imports("");
     }
+    out.run(&["--column=Quiz", "--handout", "fixed"]).gives("33?", "the platform has 30");
 }
 
 #[test]
-fn the_graders_own_grade_does_not_outlast_its_submission() {
-    let mut out = Folder::new("id,team,Grade\na,Red,\nb,Red,", "");
-    out.grade(&[("a.zip", 40)]).gives("40 40", "");
-    out.roster = "id,team,Grade\na,Red,40\nb,Blue,40".to_owned();
-    out.mark().gives("40 ?", "an earlier run's 40");
-    out.paste().changes(&[]);
-    assert_eq!(out.accept().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
-}
+fn feedback_goes_to_the_latest_upload_of_each_member() {
+    let names = |out: &Folder, file: &str| {
+        let archive = zip::ZipArchive::new(std::fs::File::open(out.path("g").join(file)).unwrap()).unwrap();
+        Vec::from_iter(archive.file_names().flatten())
+            .join(" ")
+            .replace("_assignsubmission_file/feedback.txt", "")
+    };
+    let rows = "Participant 1,A,,40,Red\nParticipant 2,B,,40,Red\nParticipant 3,C,,40,Blue";
+    let mut out = Folder::new(format!("{WORKSHEET},Group\n{rows}"), "");
+    out.grade(&[("Red_3_assignsubmission_file/a.zip", 30), ("Blue_9_assignsubmission_file/a.zip", 20)])
+        .gives("30 30 20", "");
+    assert_eq!(
+        [names(&out, "feedback.zip"), names(&out, "feedback-by-group.zip")],
+        ["A_1 B_2 C_3", "Blue_9 Red_3"]
+    );
 
-#[test]
-fn the_chosen_column_is_remembered() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20)]);
-    for heading in ["Lab (7)", "Echo (7)"] {
-        out.roster = format!("{CANVAS},{heading},Next (8)\nA,1,a,X,20,\nB,2,b,X,0,\n");
-        let expected = format!("{CANVAS},{heading}\nA,1,a,X,20\nB,2,b,X,0\n");
-        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), expected);
-    }
-    out.roster = export("", "").replace("Lab (7)", "Next (8)");
-    let error = format!("{:#}", Facts::read(&out.prepare()).unwrap_err());
-    assert!(error.contains("lacks the column `Echo (7)`"), "{error}");
-    out.with("--column=Next").mark().gives("20 0", "");
-}
-
-#[test]
-fn a_grade_that_is_restored_after_an_import_stays() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
-    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
-        out.roster = export("20", b);
-        out.mark().gives(points, reason);
-        out.mark().gives(points, reason);
-    }
-}
-
-#[test]
-fn another_column_keeps_its_grades() {
-    let mut out = Folder::new(format!("{CANVAS},Lab (7),Next (8)\nA,1,a,X,,35"), "").with("--column=Lab");
-    out.grade(&[("a.zip", 20)]);
-    out.options.pop();
-    out.with("--column=Next").mark().gives("?", "its 35 stays");
-}
-
-#[test]
-fn a_changed_grade_outlasts_equal_points_and_an_outdated_export() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 40)]);
-    (out.roster, out.marks) = (export("40", "40"), "[[waive]]\ntest = 'part2 t02'\nwhy = ''".to_owned());
-    out.mark().gives("40 40", "");
-    out.marks.clear();
-    out.mark().gives("? 40", "its 40 stays");
-    out.roster = export("", "EX");
-    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("it has no grades"));
-}
-
-#[test]
-fn a_kept_scale_ends_when_the_maximum_changes() {
-    let mut out = Folder::new("id,Grade,Max Points\na,,100", "").with("--out-of=100");
-    out.grade(&[("a.zip", 20)]).gives("20", "");
-    out.options.pop();
-    out.roster = out.roster.replace("100", "200");
-    assert_eq!(out.mark().gives("20", "`--out-of 200` scales them").imported(), [None]);
-}
-
-#[test]
-fn a_restored_team_does_not_outvote_the_last_import() {
-    let roster = |red, other| format!("id,team,Grade\na,Red,{red}\nb,Red,{red}\nc,Red,{red}\nd,,{other}");
-    let mut out = Folder::new(roster("", ""), "");
-    out.grade(&[("a.zip", 40), ("d.zip", 40)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a', 'd']\npoints = 5\nwhy = ''\n";
-    out.mark().gives("35 35 35 35", "");
-    out.roster = roster("40", "35");
-    out.mark().gives("? ? ? 35", "its 40 stays");
-}
-
-#[test]
-fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
-    let mut out = Folder::new(export("", "0"), "").with("--column=Lab");
-    out.marks += "[[overwrite]]\nstudent = 'b'\nplatform_grade = 0\n";
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.roster = export("38", "EX");
-    out.mark().gives("? ", "its 38 stays");
-    for (a, b) in [("20", "30"), ("20", "30"), ("", "0"), ("", "0")] {
-        out.roster = export(a, b);
-        assert_eq!(out.mark().gives("? ?", "a person had given 38").imported(), [None, None]);
-        assert_eq!(out.grades[0], "38");
-    }
-    out.roster = export("20", "30");
-    assert_eq!(out.mark().grades, ["38", "EX"]);
-    out.paste().changes(&[]);
-    out.uncomment().gives("20 30", "").changes(&["A: 38 → 20", "B: EX → 30"]);
-}
-
-#[test]
-fn a_grade_that_is_restored_a_second_time_is_asked_about_again() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
-    for _ in 0..2 {
-        out.mark().gives("15 30", "");
-        out.roster = export("20", "30");
-        out.mark().gives("? 30", "its 20 stays");
-        out.marks += "[[reviewed]]\nsubmissions = ['a']\n";
-        out.mark().gives("15 30", "").changes(&["A: 20 → 15"]);
-        out.roster = export("15", "30");
-    }
-}
-
-#[test]
-fn a_restored_grade_outlasts_an_export_without_its_row() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
-    let section = format!("{CANVAS},Lab (7)\nB,2,b,X,30");
-    for roster in [export("", ""), export("15", "30"), export("20", "30"), section, export("15", "30")] {
-        out.roster = roster;
-        out.mark();
-    }
-    assert_eq!(out.gives("? 30", "a person had given 20").last_column("gradebook.csv"), ["30"]);
-}
-
-#[test]
-fn a_new_attempt_on_blackboard_does_not_empty_a_changed_grade() {
-    let roster = |a, b| format!("Username,Lab [Total Pts: 40 Score] |7\na,{a}\nb,{b}");
-    let mut out = Folder::new(roster("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    for (cell, reason) in [("38", "its 38 stays"), ("Needs Grading", "a person had given 38")] {
-        out.roster = roster(cell, "30");
-        out.mark().gives("? 30", reason);
-    }
-}
-
-#[test]
-fn an_export_right_after_an_import_lets_a_single_grade_change_later() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20)]);
-    out.roster = export("20", "0");
-    out.mark();
-
-    out.grade(&[("b.zip", 30)]).gives("20 30", "");
-    out.again("b", Some(35)).unwrap();
-    out.mark().gives("20 35", "");
+    let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,Red\nB,2,b,X,Red"), "[late]\npercent = 10");
+    out.grade(&[("a_LATE_1_7_a.zip", 10), ("b_2_5_a.zip", 20)])
+        .grade(&[("a_1_6_a.zip", 30)])
+        .gives("30 30", "");
+    assert_eq!(names(&out, "feedback.zip"), "a_1_7_feedback.zip b_2_5_feedback.zip");
 }

@@ -1,134 +1,106 @@
-//! Histories of repositories. Work is due on the 10th.
+//! Git repositories, whose commits are the uploads.
 
 use std::process::Command;
 
-use super::Dice;
-use super::folder::{Folder, LATE};
+use super::folder::{Folder, LATE, sources};
 
-/// `work DAY POINTS` commits a solution, `note DAY FILE` another file, and `on DAY COMMAND` runs git on that day.
-const START: &str = r#"
-export GIT_{AUTHOR,COMMITTER}_{NAME=student,EMAIL=student@example.org} GIT_CONFIG_GLOBAL=/dev/null
-on() { GIT_AUTHOR_DATE="2026-02-$1 12:00 +0000" GIT_COMMITTER_DATE="2026-02-$1 12:00 +0000" git "${@:2}"; }
-note() { mkdir -p "$(dirname "$2")"; echo "$1" >> "$2"; git add .; on "$1" commit -m note; }
-work() { printf "// $2" | tee labs/echo/src/{server,tally}.rs; git add .; on "$1" commit -m work; }
-mkdir -p ada/labs/echo/src; cd ada; git init -b main; work 01 10
-"#;
-
-pub(super) const NO_LATE_WORK: &str = "[[reviewed]]\nreasons = ['the late policy can never apply']\n";
-
-pub(super) fn clones(script: &str) -> tempfile::TempDir {
-    let clones = tempfile::tempdir().unwrap();
-    let output = Command::new("bash")
-        .arg("-ec")
-        .arg(format!("{START}{script}"))
-        .current_dir(&clones)
-        .output()
-        .unwrap();
+/// Runs git in a clone, at a time in Berlin's winter.
+fn git(out: &Folder, clone: &str, time: &str, arguments: &[&str]) {
+    let mut git = Command::new("git");
+    git.arg("-C")
+        .arg(out.path(clone))
+        .args(["-c", "user.name=A", "-c", "user.email=a@example.org"])
+        .args(arguments);
+    git.env("GIT_CONFIG_GLOBAL", "/dev/null")
+        .envs(["AUTHOR", "COMMITTER"].map(|role| (format!("GIT_{role}_DATE"), format!("{time}+01:00"))));
+    let output = git.output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    clones
 }
 
-fn graded(script: &str, last_day: u8, roster: &str) -> Folder {
-    let mut out = Folder::new(roster, format!("{LATE}{NO_LATE_WORK}"))
-        .with(&format!("--deadline=2026-02-{last_day} 18:00"));
-    out.grade_path(clones(script).path());
+pub(super) fn commit(out: &Folder, clone: &str, points: u8, time: &str) {
+    sources(points).into_iter().for_each(|(path, bytes)| out.write(&format!("{clone}/{path}"), bytes));
+    if !out.path(clone).join(".git").exists() {
+        git(out, clone, time, &["init", "--template=", "--initial-branch=main"]);
+    }
+    git(out, clone, time, &["add", "."]);
+    git(out, clone, time, &["commit", "--allow-empty", "--message=work"]);
+}
+
+/// Returns a folder with Ada's repository, whose commits have points and a time in February.
+fn history(commits: &[(u8, &str)], marks: &str) -> Folder {
+    let out = Folder::new("login\nada", marks);
+    commits.iter().for_each(|(points, time)| commit(&out, "in/ada", *points, &format!("2026-02-{time}")));
     out
 }
 
 #[test]
-fn work_is_as_old_as_its_graded_files() {
-    for (script, points, reason) in [
-        ("work 09 40; note 12 README.md", "40", ""),
-        ("work 09 40; note 12 labs/next/src/server.rs; note 12 tests/echo.rs", "40", ""),
-        ("work 09 40; work 11 20; work 12 40", "40", ""),
-        ("work 09 40; note 12 labs/echo/src/helper.rs", "40", ""),
-        ("work 11 40; note 14 labs/echo/src/server.rs", "36", ""),
-        ("work 09 30; work 12 40", "32", ""),
-        ("work 08 40; work 09 20; work 12 30", "24", ""),
-        ("work 09 40; work 12 0", "40", ""),
-        (
-            "git switch -c side; work 09 40; git switch main; note 10 README.md; on 11 merge --no-edit side; work 12 30",
-            "40",
-            "",
-        ),
-        (
-            "git branch side; work 08 40; git switch side; note 09 labs/echo/src/next.rs; git switch main; on 12 merge --no-edit side",
-            "40",
-            "",
-        ),
-        ("work 09 40; on 12 commit --amend -m again", "32?", "amended or rebased, would earn 40"),
-        (
-            "work 05 20; git switch -c side; work 09 40; git switch main; git merge --squash side; on 12 commit -m all",
-            "32?",
-            "would earn 40",
-        ),
-        (
-            "work 07 40; git switch -c next; work 09 20; git switch main; on 12 merge --no-ff --no-edit next",
-            "40",
-            "",
-        ),
-        (
-            "work 07 40; git switch -c next; work 08 20; git switch main; on 09 merge --no-ff --no-edit next; note 12 README.md",
-            "20",
-            "",
-        ),
-        ("work 07 40; on 08 commit --amend -m again; work 09 20; work 12 30", "24", ""),
-        ("work 07 30; work 09 40; work 12 30", "40", ""),
-        ("work 07 30; work 08 40; work 09 30; note 12 README.md", "30", ""),
-        ("work 11 40; note 13 README.md", "36", ""),
-        ("work 09 40; note 12 README.md; git rev-parse HEAD > .git/shallow", "32?", "shallow"),
+fn the_last_commit_of_each_penalty_counts() {
+    let until = format!("{LATE}until = 2026-02-12T18:00:00\n");
+    let cut_off = "[late]\nuntil = '2026-02-10 18:00 Europe/Berlin'\n";
+    for (commits, marks, grade, tested) in [
+        (&[(40, "09T10:00:00"), (20, "10T10:00:00")][..], LATE, "20", 1),
+        (&[(20, "10T10:00:00"), (40, "10T18:00:30")], LATE, "40", 1),
+        (&[(20, "10T10:00:00"), (40, "10T18:01:00")], LATE, "36", 2),
+        (&[(38, "10T10:00:00"), (40, "11T10:00:00"), (10, "12T10:00:00")], LATE, "38", 3),
+        (&[(40, "10T10:00:00"), (40, "20T10:00:00")], LATE, "40", 1),
+        (&[(10, "10T10:00:00"), (40, "13T10:00:00")], &until, "10", 1),
+        (&[(10, "10T10:00:00"), (40, "11T10:00:00")], cut_off, "10", 1),
+        (&[(40, "11T10:00:00")], cut_off, "0", 1),
+        (&[(40, "10T10:00:00"), (10, "20T10:00:00")], "", "10", 1),
     ] {
-        graded(script, 14, "login\nada").gives(points, reason);
+        let mut out = history(commits, marks);
+        assert_eq!(out.run(&["in", "export.csv"]).gives(grade, "").runs(), tested, "{commits:?}");
     }
 }
 
 #[test]
-fn punctual_work_that_is_not_graded_needs_a_person() {
-    let side = "git switch -c side; work 09 40; git switch main";
-    let pull = "note 11 README.md; on 11 merge --no-edit side; git branch -d side";
-    for (script, last_day, points, reason) in [
-        (pull, 10, "10?", "was merged after it"),
-        (pull, 14, "40", ""),
-        ("true", 14, "10?", "on another branch"),
-        ("on 11 cherry-pick side; git branch -D side", 10, "10?", "authored before the deadline"),
-        ("git merge --squash side; on 09 commit -m all; work 10 30", 10, "30", ""),
-        ("git switch -C side; note 09 README.md; git switch main; work 10 30", 10, "30", ""),
-        ("git merge side", 8, "10?", "`--deadline` is before `due`"),
-    ] {
-        graded(&format!("{side}; {script}"), last_day, "login\nada").gives(points, reason);
-    }
+fn an_extension_needs_the_clone_only_for_a_commit_that_was_never_read() {
+    let mut out =
+        history(&[(10, "10T10:00:00"), (30, "11T10:00:00"), (40, "12T10:00:00"), (5, "19T10:00:00")], LATE);
+    out.marks += "until = 2026-02-10T18:00:00\n";
+    out.run(&["in", "export.csv"]).gives("10", "");
+    out.mark("[[extension]]\nstudents = ['ada']\ndays = 1").gives("30", "");
+
+    std::fs::rename(out.path("in"), out.path("moved")).unwrap();
+    out.mark("").gives("30", "");
+    out.mark("[[extension]]\nstudents = ['ada']\ndays = 2")
+        .gives("0?", "not tested yet")
+        .review()
+        .imports("");
+    out.run(&["moved"]).gives("40", "");
 }
 
 #[test]
-fn random_histories_give_the_last_punctual_work_or_are_listed() {
-    for seed in 0..20 {
-        let dice = Dice(format!("history {seed}"), 0.into());
-        let (mut script, mut truth) = (String::new(), 10);
-        for day in 7..13 {
-            let step = dice.below(3);
-            script += &match step {
-                0 => format!("work {day:02} {}\n", 20 + day),
-                1 => format!("note {day:02} README.md\n"),
-                // A teammate with an old clone commits, pulls and pushes.
-                _ => format!(
-                    "git branch -f pushed; git reset --hard $(git rev-list --max-parents=0 HEAD)
-                    note {day:02} {day}.md; on {day:02} merge --no-edit pushed; git branch -D pushed\n"
-                ),
-            };
-            if step == 0 && day <= 10 {
-                truth = 20 + day;
-            }
-        }
-        let students = graded(&script, 10, "login\nada").read("students.csv");
-        let is_true = students.contains(&format!("ada,ada,{truth},"));
-        assert_ne!(is_true, students.contains("so it is not graded"), "{script}{students}");
-    }
+fn punctual_work_counts_although_it_was_merged_or_rewritten_later() {
+    let mut out = history(&[(10, "08T10:00:00")], LATE);
+    git(&out, "in/ada", "2026-02-08T10:00:00", &["switch", "--create", "side"]);
+    commit(&out, "in/ada", 40, "2026-02-09T10:00:00");
+    git(&out, "in/ada", "2026-02-08T10:00:00", &["switch", "main"]);
+    out.run(&["in", "export.csv"]).gives("10?", "another branch has later work");
+
+    commit(&out, "in/ada", 10, "2026-02-10T10:00:00");
+    git(&out, "in/ada", "2026-02-12T10:00:00", &["merge", "side", "--message=merge"]);
+    out.run(&["in"]).gives("40", "");
+
+    let mut out = history(&[(10, "08T10:00:00"), (40, "09T10:00:00")], LATE);
+    git(&out, "in/ada", "2026-02-12T10:00:00", &["commit", "--amend", "--message=other"]);
+    out.run(&["in", "export.csv"]).gives("40?", "amended or rebased 2026-02-12");
 }
 
 #[test]
-fn the_clones_of_repobee_are_recognized() {
-    for layout in ["", "mkdir ada bo; mv ada-lab-1 ada; mv bo-lab-1 bo"] {
-        let script = format!("work 09 30; work 12 40; cd ..; cp -r ada bo-lab-1; mv ada ada-lab-1; {layout}");
-        graded(&script, 10, "login\nada\nbo").gives("30 30", "");
-    }
+fn a_folder_with_uncommitted_work_is_an_ordinary_upload() {
+    let mut out = history(&[(10, "08T10:00:00")], "");
+    out.write("in/ada/labs/echo/src/tally.rs", "// 40");
+    out.run(&["in", "export.csv"]).gives("40", "");
+    out.mark(LATE).gives("40?", "the grade depends on its time");
+}
+
+#[test]
+fn the_clones_of_repobee_are_recognized_also_one_at_a_time() {
+    let mut out = Folder::new("login\nada\nbob", LATE);
+    ["in/ada-lab-1", "in/bob-lab-1"].iter().for_each(|clone| commit(&out, clone, 20, "2026-02-09T10:00:00"));
+    out.run(&["in", "export.csv"]).gives("20 20", "");
+
+    commit(&out, "in/bob-lab-1", 40, "2026-02-11T10:00:00");
+    out.run(&["in/bob-lab-1"]).gives("20 36", "");
 }

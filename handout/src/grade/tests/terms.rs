@@ -1,277 +1,316 @@
-//! Random terms. After each run, every student has the points of a single grading with the same facts, or is listed. The reports agree, and
-//! each changed grade was printed.
+//! Random terms against the model: uploads, teams, drops, extensions, marks, fixed tests and interruptions.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use jiff::ToSpan;
+use jiff::civil::{DateTime, date};
 
-use super::folder::{Folder, LATE};
-use super::repositories::clones;
-use super::{Dice, Term, laws};
-use crate::grade::Platform;
+use super::Dice;
+use super::folder::{FIX, Folder, LATE, Machine, work};
+use super::model::{MAXIMUM, Model, Student, Upload};
+use super::repositories::commit;
+use crate::grade::intake::origin::Platform;
 use crate::grade::intake::tests::zip;
 
-const STEPS: usize = 10;
+const STUDENTS: usize = 7;
 
-/// Three teams and seven single students.
-pub(super) const TEAMS: [&str; 10] = ["1-11", "team_1", "Équipe 7", "", "", "", "", "", "", ""];
-
-/// An instructor with a course platform, and the folders of results so far.
-struct Instructor {
-    dice: Dice,
-    out: Folder,
-    earlier: Vec<Folder>,
-    /// The roster, whose last column is empty.
-    roster: String,
-    /// The marks other than reviews, and the options of the first grading.
+/// The files of one run, as they were at its time.
+#[derive(Clone)]
+struct Run {
+    download: Vec<(String, Vec<u8>)>,
+    /// For repositories, the number of uploads so far.
+    uploads: usize,
+    export: String,
     marks: String,
-    options: Vec<String>,
-    /// The platform's grades by row, and those of them that a person typed.
-    grades: Vec<String>,
-    typed: BTreeMap<usize, String>,
-    /// The doubts that were reviewed, by row.
-    reviewed: BTreeMap<usize, String>,
-    /// The rows whose upload only an older download has. The folder keeps it, and a single grading has never seen it.
-    withdrawn: Vec<usize>,
-    steps: Vec<&'static str>,
+    handout: &'static str,
+    fails_after: Option<usize>,
 }
 
-impl Instructor {
-    fn new(dice: Dice, mut out: Folder, download: &Path) -> Self {
-        out.grade_path(download);
-        Self {
-            dice,
-            earlier: Vec::new(),
-            roster: out.roster.clone(),
-            marks: out.marks.clone(),
-            options: out.options.clone(),
-            grades: out.imported().into_iter().map(Option::unwrap_or_default).collect(),
-            typed: BTreeMap::new(),
-            reviewed: BTreeMap::new(),
-            withdrawn: Vec::new(),
-            steps: Vec::new(),
-            out,
-        }
-    }
+struct Term {
+    platform: Platform,
+    model: Model,
+    marks: String,
+    runs: Vec<Run>,
+}
 
-    fn export(&mut self) {
-        let cells = [""].into_iter().chain(self.grades.iter().map(String::as_str));
-        self.out.roster = self.roster.lines().zip(cells).flat_map(|(row, cell)| [row, cell, "\n"]).collect();
-    }
+fn time(upload: &Upload) -> DateTime {
+    date(2026, 2, 10).at(18, 0, 0, 0) + upload.hour.hours()
+}
 
-    fn add_mark(&mut self, mark: &str) {
-        self.marks += mark;
-        self.out.marks += mark;
-    }
+impl Term {
+    fn random(platform: Platform, dice: &Dice) -> Self {
+        let student = |at: usize| Student { team: (at < 4).then_some(at / 2), ..Student::default() };
+        let model = Model {
+            students: (0..STUDENTS).map(student).collect(),
+            are_commits: platform == Platform::Git,
+            ..Model::default()
+        };
+        let mut term = Self { platform, model, marks: LATE.to_owned(), runs: Vec::new() };
 
-    /// Pastes the offered reviews, and checks that they do what they say.
-    fn review(&mut self) {
-        let answers = self.out.attention.iter().map(|question| question.answer.as_str());
-        let overwrites =
-            String::from_iter(answers.filter(|answer| answer.starts_with("# Replaces the grade")));
-        self.out.marks += &overwrites;
-        for line in &self.out.mark().printed {
-            let (_, new) = line.split_once(" → ").unwrap();
-            assert!(!laws::is_fall(line), "{line}");
-            assert!(overwrites.contains(&format!("now {new}.\n")), "{line}\n{overwrites}");
-        }
-
-        // Each award has 9 points.
-        for (effect, allowed) in
-            [("# Clears the flag", &[][..]), ("# Gives 0 points", &[" → 0", " → 9", " → 18", " → 27"])]
-        {
-            for question in self.out.attention.iter().filter(|question| question.answer.starts_with(effect)) {
-                if !question.text.contains("notes.txt") {
-                    self.out.marks += &question.answer;
+        for hour in (-60..90).step_by(5) {
+            let at = dice.below(STUDENTS);
+            let student = &mut term.model.students[at];
+            match dice.below(if hour == -60 { 1 } else { 16 }) {
+                0..8 if !student.has_left => {
+                    let points = 6 + term.model.uploads.len() as u8 + dice.pick(&[0, 8]);
+                    let points = if dice.one_in(2) { 46 - points } else { points };
+                    let is_new = term.model.uploads.iter().all(|other| other.points != points);
+                    term.model.uploads.extend(is_new.then_some(Upload {
+                        student: at,
+                        hour,
+                        points,
+                        is_seen: false,
+                        is_discarded: false,
+                    }));
                 }
-                for row in &question.students {
-                    *self.reviewed.entry(*row).or_default() += &question.text;
+                8 if at != term.model.uploads[0].student => student.has_left = true,
+                9 => {
+                    let days = dice.pick(&[1, 2]);
+                    student.extension_days = student.extension_days.max(days);
+                    term.marks += &format!("[[extension]]\nstudents = ['s{at}']\ndays = {days}\n");
                 }
+                10 => {
+                    let score = dice.pick(&[-30.0, -2.5, 4.0]);
+                    student.adjustments.push(score);
+                    term.marks +=
+                        &format!("[[adjust]]\nstudents = ['s{at}']\nscore = {score}\nwhy = '{hour}'\n");
+                }
+                11 if dice.one_in(2) => {
+                    student.total = Some(dice.pick(&[0.0, 80.0]));
+                    term.marks += &format!(
+                        "[[total]]\nstudents = ['s{at}']\nscore = {}\nwhy = ''\n",
+                        student.total.unwrap()
+                    );
+                }
+                12 => term.model.bonus = FIX - term.model.bonus,
+                _ => {}
             }
-
-            let printed = &self.out.mark().printed;
-            let is_allowed =
-                |line: &String| allowed.iter().any(|change| line.ends_with(change)) && !laws::is_fall(line);
-            assert!(printed.iter().all(is_allowed), "{effect}: {printed:?}");
+            if hour == -60 || hour == 85 || dice.one_in(6) {
+                term.add_run(dice.one_in(4).then(|| dice.below(3)));
+            }
         }
+        term
     }
 
-    /// Changes something about a student, and runs a command. A new download needs `grade`.
-    fn step(&mut self, login: &str, download: &Path, is_new: bool) {
-        if self.dice.one_in(2) {
-            self.steps.push("review");
-            self.review();
-        }
-        let before = self.out.grades.clone();
-        let event = self.dice.pick(&["import", "type", "extension", "award"]);
-        match event {
-            "import" => {
-                for (grade, cell) in self.grades.iter_mut().zip(self.out.imported()) {
-                    *grade = cell.unwrap_or(grade.clone());
-                }
-            }
-            "type" => {
-                let row = self.dice.below(self.grades.len());
-                self.grades[row] = format!("{}.77", self.dice.below(40));
-                self.typed.insert(row, self.grades[row].clone());
-            }
-            "extension" => self.add_mark(&format!("[[extension]]\nsubmissions = ['{login}']\ndays = 2\n")),
-            _ => self.add_mark(&format!("[[award]]\nsubmissions = ['{login}']\npoints = 9\nwhy = 'talk'\n")),
-        }
-        if is_new || event == "type" || self.dice.one_in(2) {
-            self.steps.push("export");
-            self.export();
-        }
-        let commands = ["resume", "resume", "regrade", "regrade t02", "mark", "mark", "one student"];
-        let command = self.dice.pick(if is_new { &commands[..4] } else { &commands });
-        self.steps.extend([event, command]);
-        if command.starts_with("regrade") {
-            let mut new = self.out.regrade();
-            new.options.extend(command.ends_with("t02").then(|| "--tests=t02".to_owned()));
-            self.earlier.push(std::mem::replace(&mut self.out, new));
-        }
-        if command == "mark" {
-            self.out.mark();
-        } else if command == "one student" {
-            if let Err(error) = self.out.again(login, None) {
-                assert!(error.to_string().contains("give an upload"), "{error:#}");
-                self.out.mark();
-            }
-        } else {
-            self.out.grade_path(download);
-        }
-
-        let after = self.out.grades.clone();
-        laws::only_certain_grades_are_imported(
-            &self.out.imported(),
-            &after,
-            &self.out.last_column("students.csv"),
-        );
-        laws::reports_agree(self.out.path(), &after);
-        let exported = self.out.last_column("export.csv");
-        laws::changes_are_printed(self.out.path(), [&before, &exported, &after], &self.out.printed);
-    }
-
-    /// Compares the results with those of a single grading, and returns the number of students that only the term lists.
-    fn check(&self, download: &Path) -> usize {
-        let mut single = Folder::new(&self.roster, &self.marks);
-        (single.options, single.fixes) = (self.options.clone(), self.out.fixes);
-        single.grade_path(download);
-        let both = [&self.out, &single];
-        let context = format!(
-            "{} {:?}\n{}",
-            self.dice.0,
-            self.steps,
-            both.map(|out| out.read("students.csv")).concat()
-        );
-        let [heading, true_heading] = both.map(|out| {
-            out.read("gradebook.csv").trim_start_matches('\u{feff}').lines().next().map(str::to_owned)
+    fn add_run(&mut self, fails_after: Option<usize>) {
+        let shown = self.shown();
+        shown.iter().for_each(|at| self.model.uploads[*at].is_seen = true);
+        self.runs.push(Run {
+            download: self.download(&shown),
+            uploads: self.model.uploads.len(),
+            export: self.export(),
+            marks: self.marks.clone(),
+            handout: if self.model.bonus == 0 { "old" } else { "fixed" },
+            fails_after,
         });
-        assert_eq!(heading, true_heading, "{context}");
-        let [has_stray, needs_stray] = both.map(|out| out.read("index.html").contains("notes.txt"));
-        assert_eq!(has_stray, needs_stray, "{context}");
-        let [grades, true_grades] = both.map(|out| &out.grades);
-        let imported = self.out.imported();
-        let [doubts, true_doubts] = both.map(|out| out.last_column("students.csv"));
-        let students = self.out.read("students.csv");
-        let has_earlier =
-            Vec::from_iter(students.lines().skip(1).map(|row| row.contains("earlier work that counts")));
-        for (row, grade) in grades.iter().enumerate() {
-            if let Some(typed) = self.typed.get(&row) {
-                assert_eq!((grade, &imported[row]), (typed, &None), "row {row} of {context}");
-            } else if has_earlier[row] && *grade != true_grades[row] {
-                // The single grading has never seen that upload.
-                assert!(
-                    grade.parse::<f64>().ok() > true_grades[row].parse().ok() || !doubts[row].is_empty(),
-                    "row {row} of {context}"
-                );
-            } else if doubts[row].is_empty() && !self.withdrawn.contains(&row) {
-                let reviewed = self.reviewed.get(&row).map_or("", String::as_str);
-                assert!(
-                    true_doubts[row].split("; ").all(|doubt| reviewed.contains(doubt)),
-                    "row {row} of {context}"
-                );
-                assert!(imported[row].is_some() || *grade == self.grades[row], "row {row} of {context}");
-                // Without its review, the single grading leaves the cell of an absent student empty.
-                assert!(*grade == true_grades[row] || true_grades[row].is_empty(), "row {row} of {context}");
-            }
-        }
-        (0..grades.len()).filter(|row| !doubts[*row].is_empty() && true_doubts[*row].is_empty()).count()
     }
-}
 
-/// Returns for each row whether the download has its upload.
-fn has_upload(term: &Term) -> Vec<bool> {
-    term.parties.iter().flat_map(|party| party.members.iter().map(|_| party.upload.is_some())).collect()
-}
-
-pub(super) fn seeds() -> std::ops::Range<usize> {
-    0..std::env::var("TERMS").map_or(2, |seeds| seeds.parse().unwrap())
-}
-
-/// Saves a download, with an entry that is not a submission, under one of two names.
-fn save(term: &Term, folder: &Path) -> PathBuf {
-    let mut entries = term.download();
-    if term.platform == Platform::Blackboard {
-        entries.push(("notes.txt".to_owned(), Vec::new()));
+    /// Returns the uploads in the platform's download. Most have only the latest, and none of a student who has left.
+    fn shown(&self) -> Vec<usize> {
+        let Model { students, uploads, .. } = &self.model;
+        let owners = |student: usize| match self.platform {
+            Platform::Moodle | Platform::Gradescope | Platform::Git => self.model.team(student),
+            _ => vec![student],
+        };
+        let is_shown = |at: &usize| {
+            let owners = owners(uploads[*at].student);
+            let is_latest = uploads[at + 1..].iter().all(|later| !owners.contains(&later.student));
+            let has_history = matches!(self.platform, Platform::Blackboard | Platform::Git);
+            self.platform == Platform::Git
+                || (is_latest || has_history) && owners.iter().any(|owner| !students[*owner].has_left)
+        };
+        (0..uploads.len()).filter(is_shown).collect()
     }
-    let path = folder.join(term.dice.pick(&["all.zip", "all (1).zip"]));
-    fs::write(&path, zip(&entries)).unwrap();
-    path
-}
 
-#[test]
-fn a_term_on_any_platform_ends_like_a_single_grading() {
-    let (mut all, mut listed) = (0, 0);
-    for platform in <Platform as clap::ValueEnum>::value_variants() {
-        for seed in seeds() {
-            let (mut term, downloads) = (Term::of(*platform, seed, &TEAMS), tempfile::tempdir().unwrap());
-            let heading = if *platform == Platform::Moodle { ",Grade\n" } else { ",Lab (7)\n" };
-            let roster = |term: &Term| term.roster().replace(",Grade\n", heading);
-            let mut download = save(&term, downloads.path());
-            let mut instructor =
-                Instructor::new(term.dice.about("term"), Folder::new(roster(&term), &term.marks), &download);
-            for _ in 0..STEPS {
-                let is_new = term.dice.one_in(3);
-                if is_new {
-                    let had_upload = has_upload(&term);
-                    for party in term.parties.iter_mut().filter(|_| term.dice.one_in(6)) {
-                        let at = party.upload.as_ref().map_or(&term.due, |(at, _)| at) + 5.hours();
-                        party.upload = (!term.dice.one_in(4)).then(|| (at, term.dice.pick(&[3, 25, 35])));
-                    }
-                    let lost = had_upload.iter().zip(has_upload(&term)).map(|(had, has)| *had && !has);
-                    instructor
-                        .withdrawn
-                        .extend(lost.enumerate().filter(|(_, lost)| *lost).map(|(row, _)| row));
-                    instructor.withdrawn.retain(|row| !has_upload(&term)[*row]);
-                    (download, instructor.roster) = (save(&term, downloads.path()), roster(&term));
+    fn team_name(&self, student: usize) -> String {
+        self.model.students[student].team.map(|team| ["Red", "Blue"][team].to_owned()).unwrap_or_default()
+    }
+
+    fn download(&self, shown: &[usize]) -> Vec<(String, Vec<u8>)> {
+        let (mut entries, mut metadata) = (Vec::new(), String::new());
+        for at in shown {
+            let upload = &self.model.uploads[*at];
+            let (id, team) = (upload.student, self.team_name(upload.student));
+            let name = match self.platform {
+                Platform::Canvas => format!(
+                    "name{id}x{}_10{id}_{}_a.zip",
+                    if upload.hour > 0 { "_LATE" } else { "" },
+                    9000 + at
+                ),
+                Platform::Moodle if team.is_empty() => {
+                    format!("Name{id}x_70{id}_assignsubmission_file/a.zip")
                 }
-                let login = term.parties[1 + term.dice.below(4)].members[0].login();
-                instructor.step(&login, &download, is_new);
-                listed += instructor.check(&download);
-                all += instructor.grades.len();
+                Platform::Moodle => format!("{team}_3{}_assignsubmission_file/a.zip", id / 2),
+                Platform::Gradescope => format!("export/submission_{at}/a.zip"),
+                _ => format!("Lab_s{id}_attempt_{}_a.zip", time(upload).strftime("%Y-%m-%d-%H-%M-%S")),
+            };
+            entries.push((name, work(upload.points)));
+
+            let submitters = self
+                .model
+                .team(id)
+                .into_iter()
+                .map(|id| format!("  - :name: Name{id}x\n    :sid: '10{id}'\n"));
+            metadata += &format!(
+                "submission_{at}:\n  :created_at: {} +01:00\n  :submitters:\n{}",
+                time(upload),
+                String::from_iter(submitters)
+            );
+        }
+        entries.extend(
+            (self.platform == Platform::Gradescope)
+                .then(|| ("export/submission_metadata.yml".to_owned(), metadata.into())),
+        );
+        entries
+    }
+
+    fn export(&self) -> String {
+        let mut text = match self.platform {
+            Platform::Canvas => format!("Student,ID,SIS Login ID,Section,Team number,Lab (7)\nPoints Possible,,,,,{MAXIMUM}\n"),
+            Platform::Moodle => "Full name,Identifier,Email address,Status,Last modified (submission),Group,Maximum Grade,Grade\n".to_owned(),
+            _ => "Name,SID,Username,team,max points,Grade\n".to_owned(),
+        };
+        for id in (0..STUDENTS).filter(|id| !self.model.students[*id].has_left) {
+            let team = self.team_name(id);
+            let latest =
+                self.model.uploads.iter().rfind(|upload| self.model.team(id).contains(&upload.student));
+            let status = match latest.map(|upload| upload.hour) {
+                None => "No submission".to_owned(),
+                Some(..=0) => "Submitted for grading".to_owned(),
+                Some(hour) => format!("Submitted for grading - {} days {} hours late", hour / 24, hour % 24),
+            };
+            let modified = latest.map_or("-".to_owned(), |upload| {
+                time(upload).strftime("%A, %-d %B %Y, %-I:%M %p").to_string()
+            });
+            text += &match self.platform {
+                Platform::Canvas => format!("Name{id}x,10{id},s{id},A,{team},\n"),
+                Platform::Moodle => format!(
+                    "Name{id}x,Participant 70{id},s{id}@x,{status},\"{modified}\",{team},{MAXIMUM},\n"
+                ),
+                _ => format!("Name{id}x,10{id},s{id},{team},{MAXIMUM},\n"),
+            };
+        }
+        text
+    }
+
+    /// Gives some runs in this order. A run may fail on a name in the marks that only a later one brings.
+    fn play(&self, runs: &[Run]) -> Folder {
+        let mut out = Folder::new("", "");
+        for run in runs {
+            (out.roster, out.marks) = (run.export.clone(), run.marks.clone());
+            out.machine = Arc::new(Machine { fails_after: run.fails_after, ..Machine::default() });
+            out.write("in.zip", zip(&run.download));
+            let download = if self.platform == Platform::Git {
+                self.clones(&out, run.uploads)
+            } else {
+                "in.zip".to_owned()
+            };
+            if let Err(error) = out.try_run(&[&download, "export.csv", "--handout", run.handout]) {
+                assert!(error.contains("no student is called"), "{error}");
             }
         }
+        out.machine = Arc::default();
+        out
     }
-    assert!(listed * 8 <= all, "{listed} of {all} are listed only because of earlier runs");
+
+    /// Makes the repositories with the first uploads, and returns their folder.
+    fn clones(&self, out: &Folder, uploads: usize) -> String {
+        let folder = format!("{uploads}/lab-submissions");
+        for upload in
+            self.model.uploads[..uploads].iter().filter(|_| !out.path(&format!("{uploads}/done")).exists())
+        {
+            let owner = Some(self.team_name(upload.student))
+                .filter(|team| !team.is_empty())
+                .unwrap_or(format!("s{}", upload.student));
+            commit(out, &format!("{folder}/lab-{owner}"), upload.points, &time(upload).to_string());
+        }
+        out.write(&format!("{uploads}/done"), "");
+        folder
+    }
+
+    /// Writes the last marks, and gives the last export alone. Returns the grades by name.
+    fn finish(&mut self, out: &mut Folder) -> BTreeMap<String, f64> {
+        let last = self.runs.last().unwrap();
+        (out.roster, out.marks) = (last.export.clone(), last.marks.clone());
+        for stored in out.uploads() {
+            let (id, Some(number)) = (&stored["id"], stored["origin"]["attachment"].as_u64()) else {
+                continue;
+            };
+            let upload = &mut self.model.uploads[number as usize - 9000];
+            out.marks += &format!("[[submitted]]\nupload = {id}\nat = {}\n", time(upload));
+            upload.is_discarded = upload.points.is_multiple_of(7);
+            out.marks.extend(upload.is_discarded.then(|| format!("[[discard]]\nuploads = [{id}]\n")));
+        }
+
+        out.run(&["export.csv", "--handout", last.handout]);
+        let flags = out.flags();
+        assert!(
+            flags
+                .lines()
+                .filter(|line| line.starts_with("<li>"))
+                .all(|line| line.contains("no submission, but an extension")
+                    || line.contains("above the maximum")),
+            "{flags}"
+        );
+        out.table("students.csv")
+            .iter()
+            .map(|row| (row["student"].clone(), row["grade"].parse().unwrap()))
+            .collect()
+    }
+}
+
+fn check(platform: Platform, usual_terms: usize) {
+    for seed in 0..std::env::var("TERMS").map_or(usual_terms, |terms| terms.parse().unwrap()) {
+        let dice = Dice::new(format!("{platform:?} {seed}"));
+        let mut term = Term::random(platform, &dice);
+        let mut shuffled = term.runs.clone();
+        shuffled.sort_by_cached_key(|_| dice.below(1000));
+
+        for runs in [term.runs.clone(), shuffled] {
+            let mut out = term.play(&runs);
+            let grades = term.finish(&mut out);
+            let enrolled = (0..STUDENTS).filter(|at| !term.model.students[*at].has_left);
+            let expected =
+                BTreeMap::from_iter(enrolled.map(|at| (format!("Name{at}x"), term.model.grade(at))));
+            assert_eq!(
+                grades,
+                expected,
+                "{platform:?} {seed}: {:#?}\n{}",
+                term.model,
+                out.read("students.csv")
+            );
+
+            let reports = |out: &Folder| {
+                ["gradebook.csv", "students.csv", "results.jsonl", "index.html"].map(|file| out.read(file))
+            };
+            let (before, _) = (reports(&out), out.runs());
+            assert_eq!((reports(out.run(&[])), out.runs()), (before, 0), "{platform:?} {seed}");
+        }
+    }
 }
 
 #[test]
-fn so_does_a_term_with_repositories() {
-    for seed in seeds() {
-        let dice = Dice(format!("repositories {seed}"), 0.into());
-        let work = |day| format!("work {day} {}\n", 8 * dice.below(4) + day - 5);
-        let history = || [10, 11, 13, 15].map(work).concat();
-        let branch = "git switch -c side; work 05 20; git switch main";
-        let clones = clones(&format!("cp -r . ../bo; {branch}; {} cd ../bo; {}", history(), history()));
-        let out = Folder::new("login,Grade\nada,\nbo,\ncy,\ndee,\n", [LATE, ""][seed % 2])
-            .with("--deadline=2026-02-12 18:00 Europe/Berlin");
-        let mut instructor = Instructor::new(dice.about("term"), out, clones.path());
-        for _ in 0..STEPS {
-            instructor.step(dice.pick(&["ada", "bo"]), clones.path(), false);
-            instructor.check(clones.path());
-        }
-    }
+fn on_canvas() {
+    check(Platform::Canvas, 8);
+}
+
+#[test]
+fn on_moodle() {
+    check(Platform::Moodle, 8);
+}
+
+#[test]
+fn on_gradescope() {
+    check(Platform::Gradescope, 4);
+}
+
+#[test]
+fn on_blackboard() {
+    check(Platform::Blackboard, 4);
+}
+
+#[test]
+fn with_repositories() {
+    check(Platform::Git, 3);
 }

@@ -1,510 +1,193 @@
-//! A late upload costs no points that an earlier one has earned.
+//! Uploads are only added, and results are cached.
 
 use std::fs;
+use std::sync::Arc;
 
-use super::folder::{CANVAS, Folder, LATE, WORKSHEET, download};
-use super::sources::award;
-use crate::grade::merge;
+use super::folder::{CANVAS, Folder, LATE, Machine, WORKSHEET, work};
 
-const FLAT: &str = "[late]\npercent = 10\n";
-const BY_PLATFORM: &str = "[late]\nby_platform = true\n";
-const PUNCTUAL: &str = "a_1_5_a.zip";
-const LATE_UPLOAD: &str = "a_LATE_1_6_a.zip";
+const ONCE: &str = "[late]\npercent = 10\n";
 
-fn export(grade: &str) -> String {
-    format!("{CANVAS},Lab (7)\nA,1,a,X,{grade}")
+fn canvas(teams: [&str; 2]) -> String {
+    format!("{CANVAS},team\nA,1,a,X,{}\nB,2,b,X,{}", teams[0], teams[1])
 }
 
-/// Grades an upload at the deadline, and then a late one.
-fn twice(marks: &str, punctual: u8, late: u8) -> Folder {
-    let mut out = Folder::new(export(""), marks);
-    out.grade(&[(PUNCTUAL, punctual)]);
-    out.grade(&[(LATE_UPLOAD, late)]);
-    out
+/// Returns Moodle's worksheet for a student who has last uploaded on a day of February, at noon.
+fn worksheet(name: &str, day: u8) -> String {
+    let late = if day > 10 { format!(" - {} days 18 hours late", day - 11) } else { String::new() };
+    format!(
+        "{WORKSHEET},Status,Last modified (submission)\nParticipant 1,{name},,40,Submitted{late},{day} February 2026 12:00 PM"
+    )
 }
 
-/// Makes a folder look like one of a release that kept no replaced upload.
-fn forget_files(out: &Folder) {
-    let log = out.read("log.jsonl").replace(r#""versions":[{"#, r#""versions":[{"is_replaced":true,"#);
-    fs::write(out.path().join("log.jsonl"), log).unwrap();
-    for entry in fs::read_dir(out.path().join("submissions/a_1")).unwrap().flatten() {
-        if entry.file_name().to_string_lossy().starts_with("earlier-") {
-            fs::remove_dir_all(entry.path()).unwrap();
-        }
+const IN_MOODLE: &str = "A_1_assignsubmission_file/a.zip";
+
+#[test]
+fn a_team_keeps_its_punctual_work() {
+    for late in ["b_LATE_2_6_a.zip", "a_LATE_1_6_a.zip", "red_LATE_2_6_a.zip"] {
+        let mut out = Folder::new(canvas(["Red"; 2]), ONCE);
+        out.grade(&[("a_1_5_a.zip", 38)]).grade(&[(late, 40)]).gives("38 38", "");
+        assert!(out.read("submissions/a_1/feedback.txt").contains("later work earns no more"));
     }
 }
 
 #[test]
-fn the_better_upload_counts() {
-    for (marks, late, points) in [(FLAT, 40, "36"), (FLAT, 30, "30"), (FLAT, 20, "30"), (LATE, 20, "30")] {
-        let mut out = twice(marks, 30, late);
-        out.gives(points, "");
-        out.grade(&[(LATE_UPLOAD, late)]).gives(points, "").changes(&[]);
-        out.again("a", None).unwrap().gives(points, "");
-        assert_eq!(out.read("submissions/a_1/feedback.txt").contains("earlier work earns more"), late < 40);
-    }
+fn the_upload_of_a_student_who_leaves_counts_for_the_team_whatever_the_download_is_called() {
+    let mut out = Folder::new(
+        format!("{}\nC,3,c,X,", canvas(["Red"; 2])),
+        "[[adjust]]\nstudents = ['a']\nscore = 1\nwhy = ''",
+    );
+    out.grade(&[("a_1_5_a.zip", 30), ("c_3_6_a.zip", 20)]).gives("31 30 20", "");
+
+    out.roster = format!("{CANVAS}\nB,2,b,X\nC,3,c,X");
+    out.grade(&[("c_3_6_a.zip", 20)]).gives("30 20", "").imports("30 20");
 }
 
 #[test]
-fn so_it_does_among_uploads_that_are_equally_late() {
-    let mut out = twice(FLAT, 20, 40);
-    out.grade(&[("a_LATE_1_7_a.zip", 30)]).gives("36", "");
+fn a_groups_upload_stays_with_it_when_its_uploader_moves() {
+    let mut out = Folder::new(format!("{}\nC,3,c,X,Blue", canvas(["Red"; 2])), "");
+    out.grade(&[("blue_3_4_a.zip", 10), ("red_1_5_a.zip", 40)]);
+    out.export(format!("{}\nC,3,c,X,Blue", canvas(["Blue", "Red"]))).gives("10 40? 10", "the teams disagree");
 }
 
 #[test]
-fn so_it_does_if_the_deadlines_download_is_graded_last() {
-    let mut out = Folder::new(export(""), FLAT);
-    out.grade(&[(LATE_UPLOAD, 20)]).gives("18", "");
-    out.grade(&[(PUNCTUAL, 30)]).gives("30", "");
-    out.grade(&[(LATE_UPLOAD, 20)]).gives("30", "");
-}
-
-#[test]
-fn an_earlier_upload_is_tested_again_after_each_fix() {
-    let old = twice(FLAT, 36, 40);
-    let mut fixed = old.regrade().with("--tests=t02");
-    fixed.grade(&[(LATE_UPLOAD, 40)]).gives("37", "");
-
-    drop(old);
-    fixed.regrade().grade(&[(LATE_UPLOAD, 40)]).gives("38", "");
-}
-
-#[test]
-fn so_is_one_that_the_download_of_the_fix_replaces() {
-    let mut old = Folder::new(export(""), FLAT);
-    old.grade(&[(PUNCTUAL, 36)]);
-    old.regrade().with("--tests=t02").grade(&[(LATE_UPLOAD, 40)]).gives("37", "");
-}
-
-#[test]
-fn an_upload_keeps_its_time_in_moodle() {
-    let sheet = |status: &str, day: u8| {
-        let row = format!("Participant 1,A,,40,Submitted for grading{status},2026-02-{day} 12:00");
-        format!("{WORKSHEET},Status,Last modified (submission)\n{row}")
-    };
-    let upload = "A_1_assignsubmission_file/a.zip";
-
-    for is_marked_first in [false, true] {
-        let mut out = Folder::new(sheet(" - 18 hours late", 11), LATE);
-        out.grade(&[(upload, 30)]).gives("27", "");
-
-        out.roster = sheet(" - 2 days 18 hours late", 13);
-        if is_marked_first {
-            out.mark().gives("27?", "the roster shows a new upload");
-        }
-        out.grade(&[(upload, 35)]).gives("27", "");
-    }
-}
-
-#[test]
-fn an_upload_keeps_the_time_that_staff_gave_it() {
-    let submitted = |day| format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-{day}T12:00:00\n");
-    let mut out = Folder::new(export(""), submitted(12));
-    out.grade(&[(LATE_UPLOAD, 30)]).gives("24", "");
-
-    out.marks = submitted(15);
-    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
-    out.paste().gives("24?", "has changed since its `[[submitted]]`");
-}
-
-#[test]
-fn an_upload_whose_time_was_never_known_is_flagged() {
-    let mut out = Folder::new("id,submitted\na,2026-02-10 12:00", LATE);
-    out.grade(&[("a.zip", 10)]);
-    out.grade(&[("a.zip", 40)]).gives("40?", "its time in the roster has not");
-
-    out.roster = out.roster.replace("-10", "-13");
-    out.grade(&[("a.zip", 20)]);
-    out.paste().gives("14?", "40 against 14, if that was punctual");
-}
-
-#[test]
-fn a_mailed_file_is_a_version_too() {
-    let mut out = Folder::new(export(""), LATE);
-    out.grade(&[(PUNCTUAL, 30)]);
-    out.again("a", Some(35)).unwrap().gives("35", "");
-
-    let punctual = out.marks.clone();
-    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00\n";
-    out.mark();
-    out.paste().gives("28?", "an earlier one earned more: 30 against 28");
-    out.regrade().grade(&[(PUNCTUAL, 30)]).gives("28.8?", "an earlier one earned more: 31 against 28.8");
-
-    out.marks = punctual;
-    out.mark();
-    out.grade(&[(LATE_UPLOAD, 20)]).gives("35", "");
-}
-
-#[test]
-fn an_older_folder_is_flagged_where_the_lost_files_could_matter() {
-    let mut out = twice(FLAT, 40, 30);
-    forget_files(&out);
-    out.mark();
-    out.paste().gives("27?", "an earlier one earned more: 40 against 27");
-    out.uncomment().gives("40", "");
-
-    let mut out = twice(FLAT, 30, 40);
-    forget_files(&out);
-    out.mark().gives("36", "");
-    let mut fixed = out.regrade();
-    fixed.grade(&[(LATE_UPLOAD, 40)]);
-    fixed.paste().gives("36?", "its files were not kept");
-    fixed.marks += "[[total]]\nsubmissions = ['a']\npoints = 37\nwhy = 'earlier work'\n";
-    fixed.mark().gives("37?", "its files were not kept");
-    fixed.grade(&[(PUNCTUAL, 30)]).gives("37", "");
-}
-
-#[test]
-fn edited_files_do_not_count_as_the_students() {
-    let mut out = Folder::new(export(""), FLAT);
-    out.grade(&[(PUNCTUAL, 30)]);
-    fs::write(out.path().join("submissions/a_1/sources/labs/echo/src/tally.rs"), "// 40").unwrap();
-    out.grade(&[(LATE_UPLOAD, 20)]).gives("18?", "30 against 18");
-}
-
-#[test]
-fn without_a_policy_a_worse_late_upload_is_flagged() {
-    let mut out = twice("", 40, 30);
-    out.paste().gives("30?", "fell from 40 to 30: another upload counts now, which may be late");
-}
-
-#[test]
-fn where_the_platform_deducts_a_better_earlier_upload_is_flagged() {
-    let reason = "an earlier one earned 30 and may be worth more";
-    for (late, exported, flag) in [(20, "16", "?"), (30, "30", "?"), (32, "28", "?"), (40, "36", "")] {
-        let mut out = twice(BY_PLATFORM, 30, late);
-        out.paste().gives(&format!("{late}?"), reason);
-        assert_eq!(out.attention.len(), 1);
-
-        out.roster = export(exported);
-        out.mark();
-        out.paste().gives(&format!("{late}{flag}"), if flag.is_empty() { "" } else { reason });
-    }
-}
-
-#[test]
-fn so_is_one_that_a_fix_makes_better() {
-    let mut old = twice(BY_PLATFORM, 36, 40);
-    old.roster = export("36.5");
-    old.mark().gives("40", "");
-    old.regrade().grade(&[(LATE_UPLOAD, 40)]).gives("40?", "an earlier one earned 37");
-}
-
-#[test]
-fn a_total_that_the_platform_lowers_is_flagged() {
-    let mut out = twice(BY_PLATFORM, 30, 20);
-    out.uncomment().gives("30", "");
-
-    out.roster = export("26");
-    out.mark();
-    out.paste().gives("30?", "has lowered its `[[total]]` from 30 to 26");
-
-    out.roster = export("30");
-    out.mark().gives("30", "");
-}
-
-#[test]
-fn a_total_for_earlier_work_is_flagged_once_that_earns_more() {
-    let mut old = twice(BY_PLATFORM, 30, 20);
-    old.uncomment().gives("30", "");
-
-    let mut fixed = old.regrade();
-    fixed.grade(&[(LATE_UPLOAD, 20)]);
-    fixed.paste().gives("30?", "now earns 31 test points");
-}
-
-#[test]
-fn the_platform_may_deduct_from_a_grade_that_was_imported_before_the_upload() {
-    for (late, after_import, flag) in [(40, "36", ""), (20, "26", "?")] {
-        let mut out = Folder::new(export(""), BY_PLATFORM);
-        out.grade(&[(PUNCTUAL, 30)]);
-        out.roster = export("30");
-        out.mark();
-        out.grade(&[(LATE_UPLOAD, late)]);
-
-        out.roster = export("26");
-        out.mark().gives(&format!("{late}?"), "may be worth more");
-        out.roster = export(after_import);
-        out.mark().gives(&format!("{late}{flag}"), if flag.is_empty() { "" } else { "may be worth more" });
-    }
-}
-
-#[test]
-fn no_offered_line_gives_a_new_upload_the_time_of_the_old_one() {
+fn a_new_name_hides_no_earlier_upload() {
     let mut out =
-        Folder::new(export(""), format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-11T12:00:00\n"));
-    out.grade(&[(LATE_UPLOAD, 30)]).gives("27", "");
-    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
-    out.paste().gives("36?", "has changed since its `[[submitted]]`");
+        Folder::new(worksheet("A", 9).replace("Status,", "Group,Status,").replace("40,", "40,Red,"), LATE);
+    out.grade(&[("Red-A_1_assignsubmission_file/a.zip", 40)]);
+    out.roster = worksheet("A Smith", 11).replace("Status,", "Group,Status,").replace("40,", "40,Red,");
+    out.grade(&[("Red-A Smith_1_assignsubmission_file/a.zip", 20)]).gives("40", "");
+
+    Folder::new("", ONCE)
+        .grade(&[("a_1_5_a.zip", 40)])
+        .grade(&[("smitha_LATE_1_6_a.zip", 20)])
+        .gives("40", "");
 }
 
 #[test]
-fn teammates_whom_the_platform_treats_differently_are_flagged() {
-    let export =
-        |own: &str, other: &str| format!("{CANVAS},team,Lab (7)\nA,1,a,X,t,{own}\nB,2,b,X,t,{other}");
-    for (other, points, reason) in [("40", "40? 40?", "different grades: 32, 40"), ("32", "40 40", "")] {
-        let mut out = Folder::new(export("", ""), BY_PLATFORM);
-        out.grade(&[(LATE_UPLOAD, 40)]).gives("40 40", "");
+fn an_upload_without_work_replaces_none() {
+    let mut out = Folder::new(canvas(["Red"; 2]), "");
+    out.grade(&[("a_1_5_a.zip", 40), ("b_2_6_a.rar", 0)]).gives("40 40", "");
 
-        out.roster = export("32", other);
-        out.mark();
-        out.paste().gives(points, reason);
+    let mut out = Folder::new(canvas(["Red"; 2]), "");
+    out.grade(&[("a_1_5_a.zip", 30), ("b_2_6_a.rar", 0)])
+        .gives("30? 30?", "b_2 (upload")
+        .review()
+        .imports("30 30");
+}
+
+#[test]
+fn of_uploads_without_an_order_the_better_counts_until_it_is_discarded() {
+    let mut out = Folder::new("", "");
+    out.grade(&[("ada.zip", 40), ("bob.zip", 10)]).grade(&[("ada.zip", 20)]).gives("40 10", "");
+
+    let id = out.id(0);
+    out.mark(&format!("[[discard]]\nuploads = ['{id}', 'bob']")).gives("20", "");
+    assert!(!out.path("g/submissions/bob/feedback.txt").exists());
+    out.marks.clear();
+    out.mark("").gives("40 10", "");
+}
+
+#[test]
+fn a_worksheet_dates_the_download_that_it_comes_with() {
+    // The worksheet is newer than the download.
+    let mut out = Folder::new(worksheet("A", 8), LATE);
+    out.grade(&[(IN_MOODLE, 20)])
+        .export(worksheet("A", 9))
+        .gives("20?", "the worksheet shows a later upload");
+    out.download(&[(IN_MOODLE, 30)]).run(&["in"]).gives("30", "");
+
+    // It is older.
+    out.grade(&[(IN_MOODLE, 40)]).gives("40?", "no download or roster has it");
+    out.export(worksheet("A", 11)).gives("36", "");
+
+    // Either the same files came again, or the first worksheet was outdated.
+    let mut out = Folder::new(worksheet("A", 9), LATE);
+    out.grade(&[(IN_MOODLE, 40)]).roster = worksheet("A", 12);
+    out.grade(&[(IN_MOODLE, 40)]).gives("40?", "its times contradict each other");
+    out.mark("[[submitted]]\nupload = 'A'\nat = 2026-02-12T12:00:00").gives("32", "");
+}
+
+#[test]
+fn staff_can_correct_their_own_column_of_times() {
+    let mut out = Folder::new("login,days late\na,", LATE);
+    out.grade(&[("a.zip", 20)]).gives("20", "").export("login,days late\na,2").gives("16", "");
+    out.grade(&[("a.zip", 40)]).gives("40?", "the grade depends on its time");
+    out.export("login,days late\na,3").gives("28", "");
+}
+
+#[test]
+fn mailed_work_corrects_the_latest_upload_and_has_its_time() {
+    let mut out = Folder::new(canvas([""; 2]), ONCE);
+    out.grade(&[("a_LATE_1_5_a.zip", 20)]).write("g/mailed/a/tally.rs", "// 40");
+    out.mark("").gives("36 0", "");
+    assert_eq!(out.read("submissions/a_1/sources/labs/echo/src/server.rs"), "// 20");
+
+    fs::remove_dir_all(out.path("g/mailed")).unwrap();
+    out.write("g/mailed/b/work.zip", work(30));
+    out.mark("").gives("36 30?", "the grade depends on its time").review().gives("36 30", "");
+
+    out.write("g/mailed/a/work.zip", work(30));
+    out.mark("").gives("36? 30?", "also added for another student");
+    out.write("g/mailed/nobody/work.zip", work(30));
+    assert!(out.try_run(&[]).unwrap_err().contains("no student is called `nobody`"));
+}
+
+#[test]
+fn only_new_work_and_changed_tests_run() {
+    let mut out = Folder::new("", "");
+    out.machine = Arc::new(Machine { fails_after: Some(1), ..Machine::default() });
+    out.grade(&[("a.zip", 10), ("b.zip", 20), ("c.zip", 20)]).gives("10 0? 0?", "not tested yet");
+
+    out.machine = Arc::default();
+    for (arguments, grades, runs) in [
+        (&[][..], "10 20 20", 1),
+        (&["in"], "10 20 20", 0),
+        (&["--handout", "fixed"], "13 23 23", 2),
+        (&[], "13 23 23", 0),
+        (&["--seed", "18446744073709551615"], "13 23 23", 2),
+        (&["--seconds", "5"], "13 23 23", 2),
+        (&["--again", "a"], "13 23 23", 1),
+        (&["--isolation", "limits"], "13 23 23", 0),
+    ] {
+        assert_eq!(out.run(arguments).gives(grades, "").runs(), runs, "{arguments:?}");
     }
 }
 
 #[test]
-fn no_offered_line_accepts_a_teammates_worse_upload() {
-    let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,t\nB,2,b,X,t"), FLAT);
-    out.grade(&[(PUNCTUAL, 40), ("b_LATE_2_6_a.zip", 30)]);
-    out.paste().gives("27? 27?", "earns less");
-    out.uncomment().gives("40 40 ", "");
+fn a_failure_of_the_machine_is_flagged_and_can_be_run_again() {
+    let mut out = Folder::new("", "");
+    out.machine = Arc::new(Machine { is_busy: true, ..Machine::default() });
+    out.grade(&[("a.zip", 40)]).gives("5?", "the machine may have caused a failure");
+
+    out.machine = Arc::default();
+    out.run(&["--again", "a"]).gives("40", "");
 }
 
 #[test]
-fn a_new_name_changes_nothing() {
-    type WithName = fn(&str) -> String;
-    let platforms: [[WithName; 2]; 3] = [
-        [|name| format!("{name}_1_5_a.zip"), |name| format!("{CANVAS}\n{name},1,a,X\nBo,2,b,X")],
-        [
-            |name| format!("{name}_1_assignsubmission_file/a.zip"),
-            |name| format!("{WORKSHEET}\nParticipant 1,{name},,40\nParticipant 2,Bo,,40"),
-        ],
-        [
-            |name| format!("1-7 - {name} - Feb 10, 2026 100 PM - a.zip"),
-            |name| format!("Name,Username\n{name},a\nBo,b"),
-        ],
-    ];
-    for [upload, roster] in platforms {
-        for order in [["roster", "download"], ["download", "roster"]] {
-            let mut out = Folder::new(roster("Ada"), "");
-            out.grade(&[(&upload("Ada"), 20)]);
-            out.again("Ada", Some(30)).unwrap();
-            out.marks += &award("Ada", "talk");
-            out.mark().gives("33 0", "");
+fn the_folder_keeps_its_hidden_tests_and_its_handout_when_the_originals_are_gone() {
+    let mut out = Folder::new("", "");
+    out.write("secret/tests/echo.rs", "// Hidden.");
+    out.download(&[("a.zip", 10)]).run(&["in", "--hidden", "secret"]).runs();
+    let header = |out: &Folder| out.read("results.jsonl").lines().next().unwrap().to_owned();
+    let before = header(&out);
 
-            let renamed = download(&[(&upload("Adele"), 20)]);
-            for change in order {
-                if change == "roster" {
-                    out.roster = roster("Adele");
-                    out.mark().gives("33 0", "").changes(&[]);
-                } else {
-                    out.grade_path(renamed.path()).gives("33 0", "").changes(&[]);
-                }
-            }
-            out.regrade().grade_path(renamed.path()).gives("34 0", "");
-        }
-    }
+    ["secret", "old"].iter().for_each(|name| fs::remove_dir_all(out.path(name)).unwrap());
+    assert_eq!(out.grade(&[("b.zip", 20)]).gives("10 20", "").runs(), 1);
+    assert!(before.contains("\"hidden\":") && header(&out) == before);
 }
 
 #[test]
-fn nor_does_it_hide_the_earlier_upload() {
-    let mut out = Folder::new(export(""), FLAT);
-    out.grade(&[(PUNCTUAL, 40)]);
-    out.grade(&[("new_LATE_1_6_a.zip", 20)]).gives("40", "");
-}
-
-#[test]
-fn a_student_takes_no_work_to_another_group() {
-    let roster = |team: &str| format!("{CANVAS},team\nA,1,a,X,{team}\nB,2,b,X,red");
-    let mut out = Folder::new(roster("red"), FLAT);
-    out.grade(&[("red_1_5_a.zip", 40)]);
-
-    out.roster = roster("blue");
-    out.grade(&[("red_2_5_a.zip", 40), ("blue_LATE_1_6_a.zip", 20)]);
-    assert_eq!(out.grades, ["18", "40"]);
-}
-
-#[test]
-fn nor_to_one_that_replaces_their_group_in_the_download() {
-    let roster = |team: &str| format!("{CANVAS},team\nA,1,a,X,{team}\nB,2,b,X,blue");
-    let mut out = Folder::new(roster("red"), FLAT);
-    out.grade(&[("red_1_5_a.zip", 40)]);
-
-    out.roster = roster("blue");
-    out.grade(&[("blue_LATE_1_6_a.zip", 20)]);
-    assert_eq!(out.grades, ["18", "18"]);
-}
-
-#[test]
-fn a_teammate_may_change_their_name() {
-    let roster = |name: &str| format!("{CANVAS},team\n{name},1,a,X,t\nB,2,b,X,t");
-    let mut out = Folder::new(roster("Ada"), FLAT);
-    out.grade(&[("ada_1_5_a.zip", 40)]);
-
-    out.roster = roster("Adele");
-    out.grade(&[("adele_LATE_1_6_a.zip", 20)]).gives("40 40", "");
-}
-
-#[test]
-fn so_may_a_student_whose_class_is_graded_in_shards() {
-    for name in ["adele", "adela", "addy"] {
-        let mut class = Folder::new(export(""), FLAT);
-        let mut shards =
-            ["--shard=1/2", "--shard=2/2"].map(|shard| Folder::new(export(""), FLAT).with(shard));
-        for upload in [("ada_1_5_a.zip", 40), (&*format!("{name}_LATE_1_6_a.zip"), 20)] {
-            let folders = shards.each_mut().map(|shard| shard.grade(&[upload]).path().to_owned());
-            merge(&folders, class.path(), true, &Default::default()).unwrap();
-            class.mark().gives("40", "");
-        }
-    }
-}
-
-#[test]
-fn a_download_that_lacks_a_student_costs_no_earlier_upload() {
-    let mut out = Folder::new(format!("{}\nB,2,b,X,", export("")), FLAT);
-    let all = download(&[(PUNCTUAL, 40), ("b_2_4_a.zip", 10)]);
-    out.grade_path(all.path());
-
-    fs::remove_file(all.path().join(PUNCTUAL)).unwrap();
-    out.grade_path(all.path()).gives("0? 10", "no longer among the submissions");
-    out.grade(&[(LATE_UPLOAD, 20)]).gives("40 10", "");
-}
-
-#[test]
-fn the_platforms_penalty_stays_if_the_earlier_upload_was_late_too() {
-    let mut out = Folder::new(export(""), BY_PLATFORM);
-    out.grade(&[(LATE_UPLOAD, 40)]);
-    out.grade(&[("a_LATE_1_7_a.zip", 20)]).gives("20?", "an earlier late one earned 40");
-    assert!(out.attention[0].answer.contains("to that of the earlier upload"));
-}
-
-#[test]
-fn the_time_of_a_late_upload_is_not_given_to_the_one_before() {
-    let mut out = Folder::new("id\na", LATE);
-    out.grade(&[("a.zip", 40)]);
-    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00\n";
-    out.grade(&[("a.zip", 20)]).gives("16?", "40 against 16, if that was punctual");
-}
-
-#[test]
-fn a_late_mail_does_not_hide_the_upload_that_it_replaced() {
-    let mut out = Folder::new(export(""), LATE);
-    out.grade(&[(PUNCTUAL, 30)]);
-    out.again("a", Some(40)).unwrap();
-    out.marks += "[[submitted]]\nsubmission = 'a'\nat = 2026-02-13T12:00:00\n";
-    out.mark();
-    out.grade(&[(LATE_UPLOAD, 40)]).gives("28?", "an earlier one earned more: 30 against 28");
-}
-
-#[test]
-fn a_time_that_was_stated_for_a_replaced_upload_stays_its_own() {
-    let mut out =
-        Folder::new(export(""), format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-13T12:00:00\n"));
-    out.grade(&[(LATE_UPLOAD, 40)]);
-    out.again("a", Some(39)).unwrap();
-    out.paste().gives("27.3", "");
-}
-
-fn worksheet(rows: &[(&str, &str, u8)]) -> String {
-    let row = |(at, (name, group, day)): (usize, &(&str, &str, u8))| {
-        let late = if *day > 10 { " - 18 hours late" } else { "" };
-        format!("\nParticipant {},{name},,40,Submitted for grading{late},2026-02-{day} 12:00,{group}", at + 1)
+fn a_students_handout_may_be_any_that_the_folder_was_graded_with() {
+    let mut out = Folder::new("", "");
+    let edition = fs::read(out.path("old/HANDOUT.json")).unwrap();
+    let with_edition = |points| {
+        crate::grade::intake::tests::zip(
+            &[super::folder::sources(points), vec![("HANDOUT.json".to_owned(), edition.clone())]].concat(),
+        )
     };
-    format!("{WORKSHEET},Status,Last modified (submission),Group")
-        + &String::from_iter(rows.iter().enumerate().map(row))
-}
+    out.write("in/a.zip", with_edition(10));
+    out.run(&["in", "--handout", "fixed"]).gives("13?", "made with a handout 2026.1");
 
-#[test]
-fn the_same_files_cost_nothing_if_they_come_again_late() {
-    let upload = [("A_1_assignsubmission_file/a.zip", 40)];
-    let mut out = Folder::new(worksheet(&[("A", "", 10)]), LATE);
-    out.grade(&upload);
-
-    out.roster = worksheet(&[("A", "", 11)]);
-    out.grade(&upload);
-    out.paste().gives("40", "");
-}
-
-/// Grades late files with a worksheet from before their upload, and corrects their time before or after the current worksheet.
-fn with_corrected_time(is_stated_first: bool) -> Folder {
-    let mut out = Folder::new(worksheet(&[("A", "", 10)]), LATE);
-    out.grade(&[("A_1_assignsubmission_file/a.zip", 40)]);
-
-    if !is_stated_first {
-        out.roster = worksheet(&[("A", "", 11)]);
-        out.mark().gives("40?", "the download has the same files");
-    }
-    out.marks += "[[submitted]]\nsubmission = 'A_1'\nat = 2026-02-11T12:00:00\n";
-    out.mark();
-
-    out.roster = worksheet(&[("A", "", 11)]);
-    out.mark();
-    out
-}
-
-#[test]
-fn a_stated_time_corrects_that_of_an_outdated_worksheet() {
-    let mut first = with_corrected_time(true);
-    first.gives("36?", "the download has the same files");
-    first.paste().gives("36", "");
-
-    let mut last = with_corrected_time(false);
-    last.gives("36?", "fell from 40 to 36: the submission time");
-    last.accept().gives("36", "");
-}
-
-#[test]
-fn the_corrected_time_stays_with_its_upload() {
-    for is_stated_first in [true, false] {
-        let mut out = with_corrected_time(is_stated_first);
-        out.roster = worksheet(&[("A", "", 12)]);
-        out.grade(&[("A_1_assignsubmission_file/a.zip", 20)]).gives("36?", "since its `[[submitted]]`");
-    }
-}
-
-#[test]
-fn an_outdated_worksheet_does_not_make_an_upload_punctual() {
-    for marks in [BY_PLATFORM, ""] {
-        let mut out = Folder::new(worksheet(&[("A", "", 10)]), marks);
-        out.grade(&[("A_1_assignsubmission_file/a.zip", 40)]);
-        out.grade(&[("A_1_assignsubmission_file/a.zip", 30)]);
-        out.paste().gives("30?", "fell from 40 to 30");
-    }
-}
-
-#[test]
-fn a_student_takes_no_work_to_another_group_in_moodle() {
-    let mut out = Folder::new(worksheet(&[("A", "Red", 10), ("B", "Blue", 10)]), LATE);
-    let first = download(&[("Red-A_1_assignsubmission_file/a.zip", 40)]);
-    out.grade_path(first.path());
-
-    out.roster = worksheet(&[("A", "Blue", 11), ("B", "Blue", 11)]);
-    let second = download(&[("Blue-A_1_assignsubmission_file/a.zip", 20)]);
-    fs::remove_dir_all(first.path()).unwrap();
-    fs::rename(second.path(), first.path()).unwrap();
-    out.grade_path(first.path());
-    assert_eq!(out.grades, ["18", "18"]);
-}
-
-#[test]
-fn a_typed_grade_is_not_taken_for_the_penalty_of_a_second_late_upload() {
-    let mut out = Folder::new(export(""), BY_PLATFORM);
-    out.grade(&[(LATE_UPLOAD, 30)]);
-    out.roster = export("26");
-    out.mark();
-    out.grade(&[("a_LATE_1_7_a.zip", 40)]);
-
-    out.roster = export("11");
-    out.mark().gives("?", "was changed on the platform");
-}
-
-#[test]
-fn a_total_for_earlier_work_is_flagged_if_a_fix_may_make_the_late_upload_better() {
-    let mut old = twice(BY_PLATFORM, 30, 33);
-    old.uncomment().gives("30", "");
-    old.regrade().grade(&[(LATE_UPLOAD, 33)]).gives("30?", "now earns 34 test points");
-}
-
-#[test]
-fn each_members_copy_in_moodle_has_its_time() {
-    let upload = |points| {
-        ["Red-A_1_assignsubmission_file/a.zip", "Red-B_2_assignsubmission_file/a.zip"]
-            .map(|name| (name, points))
-    };
-    let mut out = Folder::new(worksheet(&[("A", "Red", 10), ("B", "Red", 10)]), LATE);
-    out.grade(&upload(40)).gives("40 40", "");
-
-    out.roster = worksheet(&[("A", "Red", 11), ("B", "Red", 11)]);
-    out.grade(&upload(30)).gives("40 40", "");
-    assert!(out.attention.is_empty());
+    out.run(&["--handout", "old"]).write("in/b.zip", with_edition(20));
+    out.run(&["in", "--handout", "fixed"]).gives("13 23", "");
 }

@@ -3,6 +3,7 @@
 mod people;
 mod submission;
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
@@ -10,11 +11,11 @@ use format::Judgement;
 use portable::titles::with_titles;
 
 use crate::console::count;
+use crate::grade::compute::flags::Flag;
+use crate::grade::compute::grades::Grade;
+use crate::grade::report::class::{Alike, Class};
 use crate::grade::report::cluster::{self, Cluster};
-use crate::grade::review::questions::Question;
-use crate::grade::review::student::Student;
-use crate::grade::store::class::{Alike, Class};
-use crate::grade::store::grades::{Graded, Grading, Regraded, cause, total};
+use crate::grade::store::grades::{Graded, Grading, cause, cents, total};
 use crate::results::Record;
 
 pub(super) use submission::page as submission;
@@ -38,17 +39,11 @@ fn address(text: &str) -> String {
         .collect()
 }
 
-/// Returns the page. `scale` is that of the gradebook.
-pub(super) fn page(
-    class: &Class,
-    students: &[Student],
-    attention: &[Question],
-    scale: Option<f64>,
-    out: &Path,
-) -> String {
+/// Returns the page.
+pub(super) fn page(class: &Class, students: &BTreeMap<usize, Grade>, flags: &[Flag], out: &Path) -> String {
     let mut page =
         String::from("<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Grades</title>\n");
-    let enrolled = match students.iter().filter(|student| student.row.is_some()).count() {
+    let enrolled = match students.values().filter(|student| student.row.is_some()).count() {
         0 => String::new(),
         number => count(number, "student") + ", ",
     };
@@ -56,13 +51,13 @@ pub(super) fn page(
     page += &format!("<style>{STYLE}</style>\n<h1>{enrolled}{size}</h1>\n");
     page.extend(conditions(class).iter().map(|text| format!("<p>{}.</p>\n", escaped(text))));
 
-    people::questions(&mut page, attention, students);
+    people::flags(&mut page, flags, students);
     distribution(&mut page, class);
     groups(&mut page, class, out);
     tests(&mut page, class);
     equal(&mut page, class);
     alike(&mut page, class);
-    people::table(&mut page, students, class.points(), scale);
+    people::table(&mut page, students, class.most());
     submissions(&mut page, class);
     page.push_str("</html>\n");
     page
@@ -77,17 +72,7 @@ fn conditions(class: &Class) -> Vec<String> {
         let [public, hidden] = [false, true].map(|hidden| grading.points_in(hidden));
         first += &format!(", {public} in tests that students have and {hidden} in hidden ones");
     }
-    if !grading.only.is_empty() {
-        first += &format!(", only tests with {}", grading.only.join(", "));
-    }
-
-    let regraded = grading.regraded.iter().map(|Regraded { tests, version, hash, .. }| {
-        let tests = tests.join(", ");
-        format!("Graded again: {tests}. All other results are those of handout {version} ({hash:.12})")
-    });
-    let differences = class.differences().map(|other| format!("Since the earlier grading, {other}"));
-    let shares = format!("Suites that count: {}", grading.shares());
-    [first, shares].into_iter().chain(regraded).chain(differences).collect()
+    vec![first, format!("Suites that count: {}", grading.shares())]
 }
 
 /// Draws the distribution of points, in ten bars.
@@ -152,14 +137,14 @@ fn remarks(record: &Record) -> String {
 /// Returns the command that replays a failure's trace, from any directory.
 fn replay(graded: &Graded, record: &Record, out: &Path) -> String {
     let Some(trace) = &record.trace else { return String::new() };
-    let path = format!("{}/submissions/{}/{trace}", out.display(), graded.folder());
+    let path = format!("{}/submissions/{}/{trace}", out.display(), graded.name);
     let command = format!("cargo handout replay '{}'", path.replace('\'', r"'\''"));
     format!("<p>Replay it in the sandbox: <code>{}</code></p>\n", escaped(&command))
 }
 
 /// Returns the folder of a submission, relative to the page of the class.
 fn folder(graded: &Graded) -> String {
-    format!("submissions/{}/", address(graded.folder()))
+    format!("submissions/{}/", address(&graded.name))
 }
 
 /// Returns the name of a submission, with a link to its page.
@@ -215,7 +200,10 @@ fn tests(page: &mut String, class: &Class) {
 
 /// Returns whether the test ran. Otherwise its record is about the submission, not about the test.
 fn ran(record: &Record) -> bool {
-    !matches!(record.cause.as_deref(), Some(cause::REFUSED | cause::NO_PROGRAM | cause::TAMPERED))
+    !matches!(
+        record.cause.as_deref(),
+        Some(cause::REFUSED | cause::NO_PROGRAM | cause::TAMPERED | cause::UNTESTED)
+    )
 }
 
 fn equal(page: &mut String, class: &Class) {
@@ -265,7 +253,7 @@ fn outcome(record: &Record) -> (&'static str, &str) {
 fn points(graded: &Graded, grading: &Grading) -> String {
     let [public, hidden] = [false, true].map(|hidden| graded.earned_in(grading, hidden));
     let parts = if grading.hides() { format!(" ({public} + {hidden} hidden)") } else { String::new() };
-    format!("{}{parts}", graded.earned())
+    format!("{}{parts}", cents(graded.earned()))
 }
 
 fn submissions(page: &mut String, class: &Class) {
@@ -292,7 +280,7 @@ fn submissions(page: &mut String, class: &Class) {
             );
         }
         let points = points(graded, &class.grading);
-        let notes = graded.remarks();
+        let notes = graded.remarks(class.scale);
         let _never_fails = writeln!(
             page,
             "<tr><td>{}<td class=n>{}<td>{}<td>{cells}<td>{}</tr>",

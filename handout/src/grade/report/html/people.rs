@@ -1,13 +1,11 @@
-//! The parts of the class page that are about students: the open questions, and everybody's points.
+//! The parts of the class page that are about students: the open flags, and everybody's points.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use super::{address, escaped, submission_link};
-use crate::console::count;
-use crate::grade::review::questions::Question;
-use crate::grade::review::student::Student;
-use crate::grade::store::grades::cents;
+use crate::grade::compute::flags::Flag;
+use crate::grade::compute::grades::Grade;
 
 /// Escapes a message, and sets its parts between backticks as code.
 pub(super) fn message(text: &str) -> String {
@@ -22,7 +20,7 @@ pub(super) fn message(text: &str) -> String {
 }
 
 /// Returns a student's name, with a link to the submission.
-fn name(student: &Student) -> String {
+fn name(student: &Grade) -> String {
     let name = escaped(&student.name);
     match &student.submission {
         Some(submission) => format!("<a href=\"submissions/{}/index.html\">{name}</a>", address(submission)),
@@ -30,51 +28,49 @@ fn name(student: &Student) -> String {
     }
 }
 
-pub(super) fn questions(page: &mut String, questions: &[Question], students: &[Student]) {
-    if questions.is_empty() {
+pub(super) fn flags(page: &mut String, flags: &[Flag], students: &BTreeMap<usize, Grade>) {
+    if flags.is_empty() {
         return;
     }
-    let listed = BTreeSet::from_iter(questions.iter().flat_map(|question| &question.students)).len();
-    let others = questions.iter().filter(|question| question.students.is_empty()).count();
-    let heading = match (listed, others) {
-        (0, _) => count(others, "question"),
-        (_, 0) => count(listed, "student"),
-        _ => format!("{} and {}", count(listed, "student"), count(others, "other question")),
-    };
-    let advice = message("Once you have checked a case, add its lines to `marks.toml` and run `mark`.");
-    let _never_fails = writeln!(page, "<h2>Flagged for review: {heading}</h2>\n<p>{advice}</p>\n<ul>");
-    for question in questions {
-        let names = Vec::from_iter(question.students.iter().map(|at| name(&students[*at]))).join("; ");
-        let _never_fails = if names.is_empty() {
-            write!(page, "<li>{}", message(&question.line()))
-        } else {
-            write!(page, "<li><b>{names}</b><br>{}", message(&question.text))
-        };
-        if !question.answer.is_empty() {
-            let _never_fails = write!(page, "<pre>{}</pre>", escaped(&question.answer));
+    let advice = message(
+        "To accept a case as it is, add its ID to `flags` under `[[reviewed]]` in `marks.toml`, and run `grade` again.",
+    );
+    *page += &format!("<h2>Flagged for review: {}</h2>\n<p>{advice}</p>\n<ul>\n", flags.len());
+
+    for flag in flags {
+        let id = flag.id.as_ref().map(|id| format!("<code>{id}</code> ")).unwrap_or_default();
+        *page += &format!("<li>{id}{}", message(&flag.line()));
+        let names = Vec::from_iter(flag.students.iter().filter_map(|at| students.get(at)).map(name));
+        if !names.is_empty() {
+            *page += &format!("<br>Held back: <b>{}</b>", names.join("; "));
+        }
+        if !flag.advice.is_empty() {
+            *page += &format!("<pre>{}</pre>", escaped(&flag.advice));
         }
         page.push_str("</li>\n");
     }
     page.push_str("</ul>\n");
 }
 
-/// Lists all students, also those without a submission, with the gradebook's points and their grounds.
-pub(super) fn table(page: &mut String, students: &[Student], all: f64, scale: Option<f64>) {
+/// Lists all students, also those without a submission, with their grades and the grounds.
+pub(super) fn table(page: &mut String, students: &BTreeMap<usize, Grade>, most: f64) {
     if students.is_empty() {
         return;
     }
-    let most = cents(all * scale.unwrap_or(1.0));
-    let grounds = "identified by<th>team<th>time<th>deadline<th>flagged for review";
+    let grounds = "identified by<th>teammates<th>time<th>deadline<th>left out of the gradebook";
     *page += &format!(
         "<h2>Students</h2>\n<table><tr><th>student<th>points of {most}<th>submission<th>{grounds}</tr>\n"
     );
-    for student in students {
-        let [_, _, _, grounds @ ..] = student.cells().map(|cell| message(&cell));
+
+    for student in students.values() {
+        let left_out = student.left_out.as_ref().map(ToString::to_string).unwrap_or_default();
+        let grounds = [&student.identity, &student.team, &student.time, &student.deadline, &left_out]
+            .map(|cell| message(cell));
         let _never_fails = writeln!(
             page,
             "<tr><td>{}<td class=n>{}<td>{}<td>{}</tr>",
             escaped(&student.name),
-            escaped(student.grade.as_deref().unwrap_or("no grade")),
+            student.grade,
             student.submission.as_deref().map_or("no submission".to_owned(), submission_link),
             grounds.join("<td>")
         );

@@ -4,23 +4,27 @@ use std::fmt::Write;
 use std::path::Path;
 
 use super::{STYLE, escaped, folder, outcome, points, ran, remarks, replay, said, trace_links};
-use crate::grade::store::grades::{Graded, Grading, total};
+use crate::grade::report::class::Class;
+use crate::grade::store::grades::Graded;
 
-/// Returns the page.
-pub(crate) fn page(graded: &Graded, grading: &Grading, heading: &str, out: &Path) -> String {
+/// Returns the page. `uploads` lists those of its students.
+pub(crate) fn page(graded: &Graded, class: &Class, heading: &str, uploads: &str, out: &Path) -> String {
     let name = escaped(&graded.name);
     let mut page = format!(
         "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>{name}</title>\n<style>{STYLE}</style>\n\
          <p><a href=\"../../index.html\">the class</a></p>\n<h1>{name}</h1>\n"
     );
     page.extend(heading.lines().map(|line| format!("<p>{}</p>\n", escaped(line))));
-    let all = total([grading.points_in(false), grading.points_in(true)]);
+    let (grading, all) = (&class.grading, class.points());
     let result = format!("{} of {all} points, {}", points(graded, grading), graded.status());
     page += &format!("<p>This work: {result}. <a href=\"results.json\">results.json</a></p>\n");
+    if !uploads.is_empty() {
+        page += &format!("<p>Uploads: {}</p>\n", escaped(uploads));
+    }
     for comment in &graded.comments {
         let _never_fails = writeln!(page, "<blockquote>{}</blockquote>", escaped(comment));
     }
-    let notes = graded.remarks();
+    let notes = graded.remarks(class.scale);
     if !notes.is_empty() {
         page.push_str("<ul>\n");
         for note in notes {

@@ -9,7 +9,7 @@ use cargo_metadata::Artifact;
 
 use super::{Slot, of_the_machine};
 use crate::cargo;
-use crate::grade::review::machine::BUSY;
+use crate::grade::run::machine::BUSY;
 use crate::grade::run::time::Budget;
 use crate::manifest::Suite;
 use crate::sandbox::jail::{Limits, Mount};

@@ -38,7 +38,7 @@ impl Slot {
 
 fn programs_in(slot: &Path) -> Result<BTreeSet<PathBuf>> {
     let list = slot.join(PROGRAMS);
-    let mut all: BTreeSet<PathBuf> = if list.exists() { stored::read(&list, 1)? } else { BTreeSet::new() };
+    let mut all: BTreeSet<PathBuf> = if list.exists() { stored::read(&list)? } else { BTreeSet::new() };
 
     // A run that is killed records nothing, nor did earlier releases. `deps` has the outputs of an older handout's toolchain.
     let mut folders = vec![slot.join("target/debug/deps")];

@@ -78,7 +78,7 @@ impl Slot {
             for above in folder.ancestors() {
                 if above.metadata()?.permissions().mode() & 0o001 == 0 {
                     bail!(
-                        "only you may enter `{}`; give another folder with `--out`, or run `chmod o+x` on it",
+                        "only you may enter `{}`; choose another folder, or run `chmod o+x` on it",
                         above.display()
                     );
                 }

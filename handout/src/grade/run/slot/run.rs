@@ -28,14 +28,8 @@ pub(crate) struct Run {
 }
 
 impl Slot {
-    /// Runs a suite's program, or those of its tests whose names contain one of these words.
-    pub(crate) fn run(
-        &self,
-        suite: &Suite,
-        program: &Path,
-        only: &[String],
-        deadline: Deadline,
-    ) -> Result<Run> {
+    /// Runs a suite's program.
+    pub(crate) fn run(&self, suite: &Suite, program: &Path, deadline: Deadline) -> Result<Run> {
         // Nothing of an earlier run is left, whichever user it belongs to.
         let out = self.empty("out")?;
         self.empty("tmp")?;
@@ -47,7 +41,7 @@ impl Slot {
         let limits = self.settings.limits;
         let job = Job {
             program: program.to_owned(),
-            arguments: only.to_vec(),
+            arguments: Vec::new(),
             folder: self.seen("work").join(&suite.folder),
             variables: self.test_variables(suite),
             mounts,

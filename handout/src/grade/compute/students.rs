@@ -1,0 +1,345 @@
+//! Decides whose each upload is. It counts for its authors and their teammates.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, Result, ensure};
+use unicode_normalization::UnicodeNormalization;
+
+use crate::console::listed;
+use crate::grade::intake::origin::{Origin, Person};
+use crate::grade::marks::Marks;
+use crate::grade::roster::Roster;
+use crate::grade::roster::index::{Hit, Key};
+use crate::grade::store::uploads::{Upload, Uploads};
+
+/// Positions in [`Students::all`], or in the list of uploads.
+pub(crate) type Set = BTreeSet<usize>;
+
+/// A row of the roster, or the submitter of uploads that fit no row.
+#[derive(Debug, Default)]
+pub(crate) struct Student {
+    pub(crate) name: String,
+    /// A name that is the same in the next run.
+    pub(crate) key: String,
+    pub(crate) row: Option<usize>,
+    /// Whether only an earlier roster had the student.
+    pub(crate) has_left: bool,
+    /// The uploads that name the student, also discarded ones.
+    pub(crate) own: Set,
+    /// The uploads of the student's team, without discarded ones.
+    pub(crate) uploads: Set,
+    /// The students who get this one's uploads too, and this one.
+    pub(crate) team: Set,
+}
+
+/// An author whom the roster lacks, or has several times.
+#[derive(Debug)]
+pub(crate) struct Unmatched {
+    pub(crate) text: String,
+    /// The students who may be meant.
+    pub(crate) guesses: Set,
+    /// Whether it may be any student who has no submission.
+    pub(crate) may_be_anybody: bool,
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(crate) struct Students {
+    pub(crate) all: Vec<Student>,
+    pub(crate) by_row: BTreeMap<usize, usize>,
+    /// For each upload: its origin as the roster reads it, its authors, the identifier that names them, and all who share it.
+    pub(crate) origins: Vec<Origin>,
+    pub(crate) authors: Vec<Set>,
+    pub(crate) identified_by: Vec<String>,
+    pub(crate) sharers: Vec<Set>,
+    /// By the name of the submission.
+    pub(crate) unmatched: BTreeMap<String, Unmatched>,
+    /// The uploads whose team is not the roster's.
+    pub(crate) disputed: Set,
+    /// The uploads that are named after a group that the roster does not know, and whether one of their uploaders has no team at all.
+    pub(crate) of_unknown_groups: Set,
+    pub(crate) has_unknown_groups: bool,
+    /// The submissions that each name in a download stands for.
+    aliases: BTreeMap<String, BTreeSet<String>>,
+    by_submission: BTreeMap<String, Set>,
+}
+
+impl Students {
+    pub(crate) fn of(
+        uploads: &Uploads,
+        roster: Option<&Roster>,
+        marks: &Marks,
+        errors: &mut Vec<String>,
+    ) -> Self {
+        let mut students = Self { origins: origins(uploads, roster), ..Self::default() };
+        roster.into_iter().for_each(|roster| students.add_rows(roster));
+        for (at, upload) in uploads.all.iter().enumerate() {
+            students.by_submission.entry(upload.name.clone()).or_default().insert(at);
+            for alias in students.origins[at].aliases() {
+                students.aliases.entry(alias.nfc().collect()).or_default().insert(upload.name.clone());
+            }
+        }
+
+        let discarded = students.discarded(uploads, marks, errors);
+        let stated = students.stated_authors(roster, marks, errors);
+        let mut strangers = BTreeMap::new();
+        for (at, upload) in uploads.all.iter().enumerate() {
+            let (mut authors, identified_by) = match (stated.get(&upload.name), roster) {
+                (Some(authors), _) => (authors.clone(), "`[[team]]`".to_owned()),
+                (None, Some(roster)) => students.find(at, uploads, roster, discarded.contains(&at)),
+                (None, None) => (Set::new(), "its name in the download".to_owned()),
+            };
+            if authors.is_empty() {
+                authors.insert(students.stranger(upload, &mut strangers));
+            }
+            students.authors.push(authors);
+            students.identified_by.push(identified_by);
+        }
+
+        students.share(&discarded);
+        students
+    }
+
+    fn add_rows(&mut self, roster: &Roster) {
+        self.by_row = roster.table.students().zip(0..).collect();
+        for row in roster.table.students() {
+            self.all.push(Student {
+                name: roster.table.student(row),
+                key: format!("row: {}", roster.key(row)),
+                row: Some(row),
+                has_left: row >= roster.table.first_former,
+                team: self.in_rows(&roster.index.with_teams(&[row].into())),
+                ..Student::default()
+            });
+        }
+    }
+
+    pub(crate) fn in_rows(&self, rows: &Set) -> Set {
+        rows.iter().map(|row| self.by_row[row]).collect()
+    }
+
+    fn discarded(&self, uploads: &Uploads, marks: &Marks, errors: &mut Vec<String>) -> Set {
+        let mut discarded = Set::new();
+        for name in marks.discard.iter().flat_map(|mark| &mark.uploads) {
+            match (uploads.position(name.trim()), self.submission(name)) {
+                (Some(at), _) => discarded.extend([at]),
+                (None, Ok(submission)) => discarded.extend(&self.by_submission[submission]),
+                (None, Err(_)) => {
+                    errors.push(format!("`[[discard]]`: no upload or submission is called `{}`", &**name))
+                }
+            }
+        }
+        discarded
+    }
+
+    /// Returns the authors that `[[team]]` gives some submissions, and makes each such list a team.
+    fn stated_authors(
+        &mut self,
+        roster: Option<&Roster>,
+        marks: &Marks,
+        errors: &mut Vec<String>,
+    ) -> BTreeMap<String, Set> {
+        let mut stated = BTreeMap::<String, Set>::new();
+        for mark in &marks.team {
+            // Without a roster there are no students to give it to, so it waits for one.
+            let Some(roster) = roster else { break };
+            let mut members = Set::new();
+            for name in &mark.students {
+                match self.in_roster(name, roster).unwrap_or_else(|| Err(unknown(name))) {
+                    Ok(named) => members.extend(named),
+                    Err(error) => errors.push(format!("`[[team]]`: {error}")),
+                }
+            }
+
+            members.iter().for_each(|member| self.all[*member].team.extend(&members));
+            match self.submission(&mark.submission) {
+                Ok(submission) => stated.entry(submission.clone()).or_default().extend(members),
+                Err(error) => errors.push(format!("`[[team]]`: {error}")),
+            }
+        }
+        stated
+    }
+
+    /// Finds the authors of an upload in the roster, and notes those who are not there.
+    fn find(&mut self, at: usize, uploads: &Uploads, roster: &Roster, is_discarded: bool) -> (Set, String) {
+        let Upload { name, mail, .. } = &uploads.all[at];
+        if let Some(mail) = mail {
+            let corrected =
+                mail.corrects.as_ref().and_then(|id| self.authors.get(uploads.position(id)?)).cloned();
+            if let Some(authors) = self.in_roster(&mail.student, roster).and_then(Result::ok).or(corrected) {
+                return (authors, format!("mailed/{}", mail.student));
+            }
+        }
+
+        let people = self.origins[at].people.clone();
+        let whole = if people.is_empty() { roster.index.any(name) } else { roster.index.get(Key::Id, name) };
+        let hits = match whole {
+            None if !people.is_empty() => {
+                people.iter().map(|person| (Some(person), self.find_person(at, person, roster))).collect()
+            }
+            whole => vec![(None, whole)],
+        };
+
+        let (mut authors, mut sources) = (Set::new(), Vec::new());
+        for (person, hit) in hits {
+            match hit {
+                Some(hit) if hit.is_team || hit.rows.len() == 1 => {
+                    authors.extend(self.in_rows(&hit.rows));
+                    sources.push(hit.source);
+                }
+                _ if is_discarded => {}
+                hit => {
+                    let what = person.filter(|_| people.len() > 1).map_or(name, |person| &person.name);
+                    let unmatched = self.unmatched(what, person, hit, roster);
+                    self.unmatched.insert(name.clone(), unmatched);
+                }
+            }
+        }
+        if people.len() > 1 && authors.iter().any(|author| !self.all[*author].team.is_subset(&authors)) {
+            self.disputed.insert(at);
+        }
+        (authors, sources.join(", "))
+    }
+
+    /// Finds one author. An upload that is named after a team stays with that team, wherever its uploader goes.
+    fn find_person(&mut self, at: usize, person: &Person, roster: &Roster) -> Option<Hit> {
+        let (people, index) = (roster.people(), &roster.index);
+        let other_reading = self.origins[at].other_reading.and_then(|(user, _)| {
+            index.get(Key::Canvas, &user.to_string()).or_else(|| index.get(Key::Id, &user.to_string()))
+        });
+        let hit = people.find(person).into_iter().chain(other_reading).reduce(Hit::or);
+        if hit.as_ref().is_some_and(|hit| hit.is_team || hit.rows.len() > 1) {
+            return hit;
+        }
+
+        let uploader = hit.as_ref().and_then(|hit| hit.rows.first().copied());
+        let team = people.named_team(person, uploader);
+        match (&team, uploader) {
+            (Some(team), Some(row)) if !team.rows.contains(&row) => self.disputed.extend([at]),
+            (None, Some(row)) if person.canvas.is_some() && !people.may_be(row, person) => {
+                self.of_unknown_groups.insert(at);
+                self.has_unknown_groups |= index.teams_of(row, Key::Team).is_empty();
+            }
+            _ => {}
+        }
+        team.or(hit)
+    }
+
+    fn unmatched(&self, what: &str, person: Option<&Person>, hit: Option<Hit>, roster: &Roster) -> Unmatched {
+        let names = |rows: &Set| listed(rows.iter().map(|row| roster.table.student(*row)));
+        if let Some(Hit { rows, .. }) = hit {
+            let text = format!("`{what}` fits several students ({})", names(&rows));
+            return Unmatched { text, guesses: self.in_rows(&rows), may_be_anybody: false };
+        }
+
+        // A Canvas user who is not in Canvas's export has left the course, but may have uploaded for a team.
+        let has_left = person.is_some_and(|person| person.canvas.is_some()) && roster.table.is_canvas();
+        let rows = if has_left { Set::new() } else { roster.index.suggest(what) };
+        let perhaps = if rows.is_empty() { String::new() } else { format!(" (perhaps {})", names(&rows)) };
+        Unmatched {
+            text: format!("`{what}` is not in the roster{perhaps}"),
+            guesses: self.in_rows(&rows),
+            may_be_anybody: !has_left || roster.index.has(Key::Team),
+        }
+    }
+
+    /// Returns the student who stands for a submitter without a row. `known` has those so far, by name and by the platform's ID.
+    fn stranger(&mut self, upload: &Upload, known: &mut BTreeMap<String, usize>) -> usize {
+        let keys = [Some(upload.name.clone()), upload.origin.submitter()];
+        let at = keys.iter().flatten().find_map(|key| known.get(key).copied()).unwrap_or(self.all.len());
+        if at == self.all.len() {
+            self.all.push(Student {
+                name: upload.name.clone(),
+                key: upload.name.clone(),
+                team: [at].into(),
+                ..Student::default()
+            });
+        }
+        known.extend(keys.into_iter().flatten().map(|key| (key, at)));
+        at
+    }
+
+    fn share(&mut self, discarded: &Set) {
+        for (at, authors) in self.authors.iter().enumerate() {
+            let sharers = Set::from_iter(authors.iter().flat_map(|author| &self.all[*author].team).copied());
+            authors.iter().for_each(|author| self.all[*author].own.extend([at]));
+            if !discarded.contains(&at) {
+                sharers.iter().for_each(|sharer| self.all[*sharer].uploads.extend([at]));
+            }
+            self.sharers.push(sharers);
+        }
+    }
+
+    /// Returns the student or the team that a name in the marks means: by the roster, or else as the authors of a submission.
+    pub(crate) fn named(&self, name: &str, roster: Option<&Roster>) -> Result<Set> {
+        if let Some(named) = roster.and_then(|roster| self.in_roster(name, roster)) {
+            return named;
+        }
+        let of = |submission: &String| {
+            Set::from_iter(self.by_submission[submission].iter().flat_map(|at| &self.authors[*at]).copied())
+        };
+        let mut meanings = BTreeSet::from_iter(self.submissions(name).into_iter().map(of));
+        ensure!(meanings.len() < 2, "`{name}` fits several submissions");
+        meanings.pop_first().ok_or_else(|| unknown(name))
+    }
+
+    fn in_roster(&self, name: &str, roster: &Roster) -> Option<Result<Set>> {
+        let hit = roster.index.any(name.trim())?;
+        let several = || anyhow::anyhow!("`{name}` fits several students; write an ID or a login");
+        Some((hit.is_team || hit.rows.len() == 1).then(|| self.in_rows(&hit.rows)).ok_or_else(several))
+    }
+
+    fn submissions(&self, name: &str) -> Vec<&String> {
+        let name: String = name.trim().nfc().collect();
+        match self.by_submission.get_key_value(&name) {
+            Some((exact, _)) => vec![exact],
+            None => self.aliases.get(&name).into_iter().flatten().collect(),
+        }
+    }
+
+    /// Returns the one submission that a name means.
+    pub(crate) fn submission(&self, name: &str) -> Result<&String> {
+        let mut found = self.submissions(name);
+        ensure!(found.len() < 2, "`{name}` fits several submissions");
+        found.pop().with_context(|| format!("no submission is called `{name}`"))
+    }
+}
+
+fn unknown(name: &str) -> anyhow::Error {
+    anyhow::anyhow!("no student is called `{name}`")
+}
+
+/// Returns the origins with what only the roster and the other uploads tell about their names.
+fn origins(uploads: &Uploads, roster: Option<&Roster>) -> Vec<Origin> {
+    // In Moodle, the number of a group may be that of a participant too.
+    let participant = |person: &Person| {
+        person.moodle.filter(|_| roster.is_none_or(|roster| !roster.people().is_team(person)))
+    };
+    let mut names_in_moodle = BTreeMap::<u64, BTreeSet<&String>>::new();
+    let mut owners_of_clones = BTreeMap::new();
+    for Upload { name, origin, .. } in &uploads.all {
+        for person in &origin.people {
+            participant(person)
+                .into_iter()
+                .for_each(|number| names_in_moodle.entry(number).or_default().extend(person.names()));
+            owners_of_clones.extend(origin.commit.as_ref().map(|_| (name, &origin.people)));
+        }
+    }
+
+    let complete = |upload: &Upload| {
+        let mut origin = upload.origin.clone();
+        // The login in a clone's name shows only beside those of the class.
+        if let Some(people) = owners_of_clones.get(&upload.name).filter(|_| origin.people.is_empty()) {
+            origin.people.clone_from(people);
+        }
+        for person in &mut origin.people {
+            let names = participant(person).into_iter().flat_map(|number| &names_in_moodle[&number]);
+            person
+                .former_names
+                .extend(names.filter(|name| ***name != person.name).map(|name| (*name).clone()));
+        }
+        roster.into_iter().for_each(|roster| roster.people().choose_reading(&mut origin));
+        origin
+    };
+    uploads.all.iter().map(complete).collect()
+}

@@ -1,0 +1,175 @@
+//! Collects the times of each upload: from `[[submitted]]`, or else from the rosters and the download.
+//!
+//! A roster has one time for each student, which is about their latest upload. So each run notes that time beside that upload. An
+//! outdated roster, or an outdated download, pairs one time with two uploads; it then belongs to the earlier one, unless
+//! Moodle had already given that another.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Result, bail};
+use jiff::tz::TimeZone;
+
+use super::students::{Set, Students};
+use crate::console::listed;
+use crate::grade::intake::dates::Written;
+use crate::grade::intake::origin::Origin;
+use crate::grade::marks::Marks;
+use crate::grade::marks::late::Time;
+use crate::grade::roster::Roster;
+use crate::grade::store::uploads::{Dated, Uploads};
+
+/// See the module.
+pub(super) struct Times {
+    pub(super) of_uploads: Vec<Vec<Time>>,
+    /// The uploads for which Moodle's worksheet shows a later one that no download has.
+    pub(super) outdated: Set,
+}
+
+/// Returns what is new in the roster's times. `given` are the uploads of this run's downloads.
+pub(crate) fn observe(uploads: &Uploads, students: &Students, roster: &Roster, given: &Set) -> Vec<Dated> {
+    let last =
+        BTreeMap::from_iter(uploads.dates.iter().map(|dated| ((&dated.upload, &dated.student), dated)));
+    let latest = |among: &Set| {
+        let among = among
+            .iter()
+            .filter(|at| uploads.all[**at].mail.as_ref().is_none_or(|mail| mail.corrects.is_none()));
+        among.copied().max_by_key(|at| {
+            let origin = &uploads.all[*at].origin;
+            (origin.order(), origin.commit.as_ref().map(|commit| commit.time), given.contains(at))
+        })
+    };
+
+    let mut new = Vec::new();
+    for student in students.all.iter().filter(|student| !student.has_left) {
+        let times = student.row.map(|row| roster.times(row)).unwrap_or_default();
+        let of_team = || latest(&student.uploads).filter(|_| times != [Time::Blank]);
+        let Some(at) = latest(&student.own).or_else(of_team).filter(|_| !times.is_empty()) else { continue };
+
+        let dated = Dated { upload: uploads.all[at].id.clone(), student: student.key.clone(), times };
+        if last.get(&(&dated.upload, &dated.student)) != Some(&&dated) {
+            new.push(dated);
+        }
+    }
+    new
+}
+
+/// Returns the times of all uploads.
+pub(super) fn all(
+    uploads: &Uploads,
+    students: &Students,
+    roster: Option<&Roster>,
+    marks: &Marks,
+    errors: &mut Vec<String>,
+) -> Times {
+    let mut times = in_rosters(uploads);
+    for (own, upload) in times.of_uploads.iter_mut().zip(&uploads.all) {
+        own.extend(in_download(&upload.origin));
+    }
+
+    let mut stated = Set::new();
+    for mark in &marks.submitted {
+        match named_upload(&mark.upload, uploads, students, roster) {
+            Ok(at) => {
+                times.of_uploads[at] = vec![Time::At(mark.at.to_string())];
+                times.outdated.remove(&at);
+                stated.insert(at);
+            }
+            Err(error) => errors.push(format!("`[[submitted]]`: {error}")),
+        }
+    }
+
+    for (at, upload) in uploads.all.iter().enumerate().filter(|(at, _)| !stated.contains(at)) {
+        if let Some(corrected) =
+            upload.mail.as_ref().and_then(|mail| uploads.position(mail.corrects.as_ref()?))
+        {
+            times.of_uploads[at] = times.of_uploads[corrected].clone();
+        }
+    }
+    times
+}
+
+fn named_upload(
+    name: &str,
+    uploads: &Uploads,
+    students: &Students,
+    roster: Option<&Roster>,
+) -> Result<usize> {
+    if let Some(at) = uploads.position(name.trim()) {
+        return Ok(at);
+    }
+    let own = Set::from_iter(
+        students.named(name, roster)?.into_iter().flat_map(|student| students.all[student].own.clone()),
+    );
+    match Vec::from_iter(&own)[..] {
+        [only] => Ok(*only),
+        [] => bail!("`{name}` has no upload"),
+        _ => bail!(
+            "`{name}` has several uploads; write the ID of one: {}",
+            listed(own.iter().map(|at| &uploads.all[*at].id))
+        ),
+    }
+}
+
+fn in_download(origin: &Origin) -> impl Iterator<Item = Time> {
+    let committed = origin.commit.as_ref().map(|commit| {
+        Time::Committed((!commit.is_shallow).then_some(commit.authored.unwrap_or(commit.time)), commit.time)
+    });
+    // Canvas marks every late upload.
+    let flag = if origin.late { Some(Time::Late) } else { origin.attachment.map(|_| Time::Punctual) };
+    [origin.at.clone().map(Time::At), committed, flag].into_iter().flatten()
+}
+
+fn in_rosters(uploads: &Uploads) -> Times {
+    let dates = Vec::from_iter(
+        uploads
+            .dates
+            .iter()
+            .filter_map(|dated| Some((uploads.position(&dated.upload)?, dated, moment(&dated.times)))),
+    );
+
+    // Two readings of one upload share its time: before and after staff have unpacked it, or for two handouts.
+    let subject = |at: usize, dated: &Dated, moment: &String| {
+        let work = uploads.all[at].work.as_ref();
+        (dated.student.clone(), moment.clone(), work.map(|work| (&work.layout, work.refused.is_some())))
+    };
+    let is_moodles = |dated: &Dated| dated.times.iter().any(|time| matches!(time, Time::Modified(_)));
+    // The owner of each time, and whether that is sure.
+    let mut owners = BTreeMap::new();
+    let mut first_moments = BTreeMap::new();
+    for (at, dated, moment) in &dates {
+        let owner = owners.entry(subject(*at, dated, moment)).or_insert((*at, false));
+        if !owner.1 {
+            let is_first = *first_moments.entry((at, &dated.student)).or_insert(moment) == moment;
+            *owner = (*at, is_first || !is_moodles(dated));
+        }
+    }
+
+    // Staff correct their own columns, so the last value counts. Moodle's time changes only with another upload.
+    let mut latest = BTreeMap::new();
+    let mut outdated = Set::new();
+    for (at, dated, moment) in &dates {
+        let (owner, is_sure) = owners[&subject(*at, dated, moment)];
+        if uploads.all[owner].hash() == uploads.all[*at].hash() {
+            latest.insert((*at, &dated.student, is_moodles(dated).then_some(moment)), &dated.times);
+            outdated.extend((!is_sure).then_some(*at));
+        }
+    }
+
+    let mut of_uploads = vec![Vec::new(); uploads.all.len()];
+    for ((at, ..), times) in latest {
+        for time in times {
+            let own = &mut of_uploads[at];
+            own.extend((!own.contains(time)).then(|| time.clone()));
+        }
+    }
+    Times { of_uploads, outdated }
+}
+
+/// Returns the same text for each spelling of a row's times, since spreadsheets change that.
+fn moment(times: &[Time]) -> String {
+    let instant = times.iter().find_map(|time| {
+        let (Time::At(text) | Time::Modified(text)) = time else { return None };
+        Written::parse(text).ok()?.range(&TimeZone::UTC).ok()
+    });
+    instant.map_or_else(|| format!("{times:?}"), |[first, _]| first.to_string())
+}
