@@ -1,6 +1,5 @@
 //! The commands of `cargo handout` and their options.
 
-use std::convert::Infallible;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -17,6 +16,7 @@ use crate::console::{count, note, say};
 use crate::generate::{self, Target};
 use crate::grade;
 use crate::gradescope;
+use crate::manifest::suite_name;
 use crate::mutants::Mutants;
 use crate::new_lab;
 use crate::patched::Filter;
@@ -358,11 +358,6 @@ fn jailed(spec: &std::path::Path) -> ExitCode {
         jail::BROKEN
     });
     ExitCode::from(u8::try_from(code).unwrap_or(u8::MAX))
-}
-
-/// `3` is `part3`.
-pub(crate) fn suite_name(text: &str) -> Result<String, Infallible> {
-    Ok(if text.parse::<u32>().is_ok() { format!("part{text}") } else { text.to_owned() })
 }
 
 impl Generate {

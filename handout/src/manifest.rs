@@ -1,6 +1,7 @@
 //! Edits manifests, so that they name only what the handout has.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 
 use anyhow::{Context, Result, bail};
 use toml_edit::{DocumentMut, Item, Table};
@@ -14,6 +15,11 @@ pub(crate) fn packages(tree: &Tree) -> Result<Vec<String>> {
         .into_iter()
         .filter(|member| tree.0.contains_key(&format!("{member}/Cargo.toml")))
         .collect())
+}
+
+/// Reads the name of a suite as users type it: `3` is `part3`.
+pub(crate) fn suite_name(text: &str) -> Result<String, Infallible> {
+    Ok(if text.parse::<u32>().is_ok() { format!("part{text}") } else { text.to_owned() })
 }
 
 pub(crate) fn parse(tree: &Tree, path: &str) -> Result<DocumentMut> {

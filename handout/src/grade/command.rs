@@ -100,7 +100,8 @@ impl Grade {
     /// Checks the folder and the files before anything is written. Returns the export and the downloads.
     fn files(&self, folder: &Folder) -> Result<(Option<&Path>, Vec<PathBuf>)> {
         let given = self.files.iter().chain(&self.settings.handout).chain(&self.settings.hidden);
-        folder.check(&Vec::from_iter(given.map(PathBuf::as_path)))?;
+        let has_begun = convert::has_begun(folder);
+        folder.check(has_begun, &Vec::from_iter(given.map(PathBuf::as_path)))?;
         if let Some(missing) = self.files.iter().find(|path| !path.exists()) {
             bail!("there is no `{}`", missing.display());
         }
@@ -109,7 +110,7 @@ impl Grade {
             self.files.iter().partition(|path| intake::is_export(path));
         let names = listed(exports.iter().map(|path| path.display().to_string()));
         ensure!(exports.len() < 2, "a run takes one export, but these are all tables: {names}");
-        if !folder.has_begun() {
+        if !has_begun {
             let name = folder.0.display();
             ensure!(
                 !downloads.is_empty(),

@@ -8,9 +8,14 @@ use anyhow::{Context, Result, bail, ensure};
 use portable::output;
 
 use crate::console::{listed, note};
-use crate::grade::report::{FEEDBACK, GRADEBOOK, GROUP_FEEDBACK, RESULTS};
 use crate::grade::store::files;
-use crate::grade::{convert, settings};
+
+pub(crate) const SETTINGS: &str = "settings.toml";
+pub(crate) const GRADEBOOK: &str = "gradebook.csv";
+pub(crate) const FEEDBACK: &str = "feedback.zip";
+/// The feedback under the names of Moodle's groups.
+pub(crate) const GROUP_FEEDBACK: &str = "feedback-by-group.zip";
+pub(crate) const RESULTS: &str = "results.jsonl";
 
 /// The reports at the top of the folder. Those for the platform come first.
 pub(crate) const REPORTS: [&str; 7] =
@@ -35,12 +40,8 @@ impl Folder {
         self.join(".work")
     }
 
-    pub(crate) fn has_begun(&self) -> bool {
-        settings::are_in(self) || convert::is_needed(self)
-    }
-
     /// Checks that it is a grading folder, or can become one. It may contain the `given` paths.
-    pub(crate) fn check(&self, given: &[&Path]) -> Result<()> {
+    pub(crate) fn check(&self, has_begun: bool, given: &[&Path]) -> Result<()> {
         let name = self.0.display();
         ensure!(
             !self.0.is_file(),
@@ -49,11 +50,11 @@ impl Folder {
         let danger = output::is_in_target(&self.0)
             .then(|| format!("`cargo clean` would delete `{name}` with the uploads and your marks; choose a folder outside `target`"));
         match danger {
-            Some(danger) if !self.has_begun() => bail!(danger),
+            Some(danger) if !has_begun => bail!(danger),
             Some(danger) => note(format!("warning: {danger}")),
             None => {}
         }
-        if self.has_begun() {
+        if has_begun {
             return Ok(());
         }
 
@@ -63,7 +64,7 @@ impl Folder {
         };
         let given = Vec::from_iter(given.iter().filter_map(|path| path.canonicalize().ok()));
         let is_in_the_way = |entry: &String| match self.join(entry) {
-            _ if ["store", "results", "submissions", settings::FILE].contains(&&**entry) => true,
+            _ if ["store", "results", "submissions", SETTINGS].contains(&&**entry) => true,
             path if path.is_dir() => {
                 !is_ours(entry) && !path.canonicalize().is_ok_and(|path| given.contains(&path))
             }

@@ -65,21 +65,22 @@ impl Receiver<'_> {
             submission.versions(course).into_iter().map(keep).collect::<Result<Vec<_>>>()
         })?;
         let known = uploads.all.len();
+        let download = uploads.all.iter().map(|upload| upload.download).max().unwrap_or(0) + 1;
         let mut given = Set::new();
         for versions in read {
-            given.extend(versions?.into_iter().map(|upload| uploads.add(upload)));
+            given.extend(versions?.into_iter().map(|upload| uploads.add(Upload { download, ..upload })));
         }
 
         let platforms = intake.platforms.iter().map(|(platform, entries)| match platform {
             Platform::Plain => format!("plain names ({entries})"),
             _ => format!("{platform:?} ({entries})"),
         });
+        let new = match uploads.all.len() - known {
+            0 => "no new upload".to_owned(),
+            new => format!("download {download} has {}", count(new, "new upload")),
+        };
         if !given.is_empty() {
-            note(format!(
-                "platform: {}; {}",
-                listed(platforms),
-                count(uploads.all.len() - known, "new upload")
-            ));
+            note(format!("platform: {}; {new}", listed(platforms)));
         }
         Ok(given)
     }
@@ -125,14 +126,17 @@ impl Receiver<'_> {
         Ok(())
     }
 
-    /// Reads mailed work as a correction of the student's latest upload, whose time it gets.
+    /// Reads mailed work as a correction of the student's latest upload, also if that is discarded.
     fn mailed(&self, mailed: &Mailed, cohort: &Cohort<'_>, course: &Course) -> Result<Upload> {
         let named = match cohort.students.named(mailed.student(), self.roster) {
             Err(_) if self.roster.is_none() => Set::new(),
             named => named?,
         };
         let student = named.first().map(|at| &cohort.students.all[*at]);
-        let corrected = student.and_then(|student| cohort.latest(student)).map(|at| &cohort.uploads.all[at]);
+        let upload = |at: usize| Some(&cohort.uploads.all[at]).filter(|upload| upload.mail.is_none());
+        let corrected = student.and_then(|student| {
+            cohort.latest(student).into_iter().chain(student.own.iter().rev().copied()).find_map(upload)
+        });
         let name = corrected.map_or(mailed.student(), |upload| &upload.name);
 
         // A second mail builds on the first.
@@ -148,7 +152,10 @@ impl Receiver<'_> {
             .last();
         let work = Work::keep(mailed.read_over(&base.unwrap_or_default(), course), self.folder, course)?;
 
-        let mail = Mail { student: mailed.student().to_owned(), hash: mailed.hash.clone(), corrects };
+        let rivals = student.iter().flat_map(|student| cohort.needed(student)).filter_map(upload);
+        let rivals =
+            rivals.map(|upload| upload.id.clone()).filter(|id| Some(id) != corrects.as_ref()).collect();
+        let mail = Mail { student: mailed.student().to_owned(), hash: mailed.hash.clone(), corrects, rivals };
         let upload = Upload::new(name, Origin::default(), Some(work), Some(mail));
         let time = corrected
             .map(|corrected| format!(", with the time of upload {}", corrected.id))

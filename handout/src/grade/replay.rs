@@ -45,7 +45,7 @@ impl Replay {
         let trace = self.trace.canonicalize().with_context(|| format!("there is no `{given}`"))?;
         let unknown =
             || format!("`{given}` is not a trace of a graded submission; `cargo lab replay` takes others");
-        let folder = trace.ancestors().skip(4).map(|path| Folder(path.to_owned())).find(Folder::has_begun);
+        let folder = trace.ancestors().skip(4).map(|path| Folder(path.to_owned())).find(convert::has_begun);
         let (submission, folder) = trace.ancestors().nth(2).zip(folder.as_ref()).with_context(unknown)?;
         let name = folder.0.display();
         ensure!(

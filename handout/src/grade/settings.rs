@@ -7,12 +7,10 @@ use portable::output;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 
-use crate::cli::suite_name;
-use crate::grade::folder::Folder;
+use crate::grade::folder::{Folder, SETTINGS};
 use crate::grade::marks::typed::Typed;
 use crate::grade::store::grades::{Conditions, Shown, Visibility};
-
-pub(crate) const FILE: &str = "settings.toml";
+use crate::manifest::suite_name;
 
 /// The version of the grading folder.
 const SCHEMA: i64 = 2;
@@ -86,13 +84,13 @@ impl From<Seed> for String {
 
 /// Returns whether a folder has the grader's settings, and not another program's.
 pub(crate) fn are_in(folder: &Folder) -> bool {
-    portable::read_lossy(folder.join(FILE)).is_ok_and(|text| text.contains(SCHEMA_KEY))
+    portable::read_lossy(folder.join(SETTINGS)).is_ok_and(|text| text.contains(SCHEMA_KEY))
 }
 
 impl Settings {
     /// Reads the settings of a folder. A new one has none.
     pub(crate) fn read(folder: &Folder) -> Result<Self> {
-        let path = folder.join(FILE);
+        let path = folder.join(SETTINGS);
         let read = || {
             let mut document: DocumentMut = portable::read_text(&path)?.parse()?;
             let schema = document.remove(SCHEMA_KEY).and_then(|item| item.as_integer());
@@ -113,7 +111,8 @@ impl Settings {
         }
         let heading = "# The options of `cargo handout grade` in this folder. Give an option to change it, or delete its line.";
         let text = format!("{heading}\n{SCHEMA_KEY} = {SCHEMA}\n{}", toml_edit::ser::to_string(self)?);
-        output::replace(&folder.join(FILE), text.as_bytes()).with_context(|| format!("cannot write `{FILE}`"))
+        output::replace(&folder.join(SETTINGS), text.as_bytes())
+            .with_context(|| format!("cannot write `{SETTINGS}`"))
     }
 
     /// Completes the options of a run with the `stored` ones. Later runs may begin in another directory.

@@ -114,11 +114,13 @@ impl<'a> Flags<'a> {
         let cohort = self.scores.cohort;
         for (submission, unmatched) in &cohort.students.unmatched {
             let identifier = |at: &usize| Some(cohort.roster?.identifier(cohort.students.all[*at].row?));
-            let guess =
-                unmatched.guesses.first().filter(|_| unmatched.guesses.len() == 1).and_then(identifier);
-            let [name, guess] = [submission, guess.as_deref().unwrap_or("LOGIN")].map(quoted);
+            let guess = unmatched.guesses.first().filter(|_| unmatched.guesses.len() == 1);
+            let team = guess.iter().flat_map(|at| &cohort.students.all[**at].team).filter_map(identifier);
+            let team = Vec::from_iter(team.map(|name| quoted(&name)));
+            let (name, guess) =
+                (quoted(submission), if team.is_empty() { quoted("LOGIN") } else { team.join(", ") });
             let advice = format!(
-                "# Name its students. If they have left the course, review the flag.\n[[team]]\nsubmission = {name}\nstudents = [{guess}]\n"
+                "# Name all students of its team. If they have left the course, review the flag.\n[[team]]\nsubmission = {name}\nstudents = [{guess}]\n"
             );
 
             let students =
@@ -248,15 +250,24 @@ impl<'a> Flags<'a> {
 
         let upload = if uncertain.contains(&counted) { counted } else { uncertain[uncertain.len() - 1] };
         let lateness = &cohort.lateness[upload];
+        let origin = |at: &usize| &cohort.uploads.all[*at].origin;
+        let is_moodles = origin(&upload).people.iter().any(|person| person.moodle.is_some());
+        let has_commits = student.uploads.iter().any(|at| origin(at).commit.is_some());
         let cause = match (&lateness.problem, &*lateness.time) {
+            (Some(_), time) if cohort.uploads.all[upload].mail.is_some() => {
+                format!("it is mailed, and may correct any of several uploads ({time})")
+            }
+            (Some(problem), time) if problem.contains(time) => problem.clone(),
             (Some(problem), time) => format!("{problem} ({time})"),
+            (None, "") if is_moodles => "no worksheet has it; give a new one".to_owned(),
+            (None, "") if has_commits => "it is a clone with uncommitted work".to_owned(),
             (None, "") => "no download or roster has it".to_owned(),
             (None, time) => format!("all that is known is: {time}"),
         };
         let (key, flag) =
             self.about_upload(at, upload, format!("the grade depends on its time, but {cause}"));
         let advice = format!(
-            "# Fill in the time. A review gives the least penalty.\n[[submitted]]\nupload = \"{key}\"\nat = \"YYYY-MM-DD HH:MM\"\n"
+            "# Fill in the time, or discard the upload. A review gives the least penalty.\n[[submitted]]\nupload = \"{key}\"\nat = \"YYYY-MM-DD HH:MM\"\n"
         );
         self.raise(key, Flag { advice, ..flag });
     }

@@ -11,7 +11,6 @@ use super::score::{Scores, Tested};
 use super::students::Set;
 use crate::console::listed;
 use crate::grade::marks::quoted;
-use crate::grade::report::cluster;
 use crate::grade::roster::Roster;
 use crate::grade::store::grades::{Graded, Grading};
 
@@ -100,9 +99,9 @@ impl Grades {
                 .filter(|grade| grade.grade > most)
                 .map(|grade| format!("{} ({})", grade.name, grade.grade)),
         );
-        let mut warnings =
+        let warnings =
             Vec::from_iter((!above.is_empty()).then(|| format!("above the maximum of {most}: {above}")));
-        let graded = shared_work(&scores, &counted_uploads, &mut warnings);
+        let graded = shared_work(&scores, &counted_uploads);
         Ok(Self { students, graded, flags, warnings, scale: scores.scale })
     }
 }
@@ -178,14 +177,23 @@ fn against_platform(
     let foreign = history.foreign(&key).filter(|foreign| !cohort.personal[at].overwrites.contains(foreign));
 
     if let Some(foreign) = foreign {
-        if !roster.is_excused(row) && *foreign != computed && history.last_written(&key) != Some(&computed) {
+        if *foreign == computed {
+            return Some(LeftOut::Imported);
+        }
+        let doubt = match roster.exported_grade(row) {
+            // The edit was undone, or the export is an older one.
+            Some(shown) if shown != *foreign => Some(format!("this export has {shown}, like an older one")),
+            _ if roster.is_excused(row) || history.last_written(&key) == Some(&computed) => None,
+            _ => Some(format!("the grade is {computed}")),
+        };
+        if let Some(doubt) = doubt {
             let [student, stays] = [&roster.identifier(row), foreign].map(|text| quoted(text));
             let advice = format!(
                 "# A review keeps {foreign}. This replaces it.\n[[overwrite]]\nstudents = [{student}]\nplatform_grade = {stays}\n"
             );
             flags.about_student(
                 at,
-                format!("the platform has {foreign} from somebody else, but the grade is {computed}"),
+                format!("the platform has {foreign} from somebody else, but {doubt}"),
                 advice,
             );
         }
@@ -202,11 +210,7 @@ fn against_platform(
 }
 
 /// Returns the work that counts, as the students who share it may see it.
-fn shared_work(
-    scores: &Scores<'_>,
-    counted: &BTreeMap<usize, usize>,
-    warnings: &mut Vec<String>,
-) -> Vec<Graded> {
+fn shared_work(scores: &Scores<'_>, counted: &BTreeMap<usize, usize>) -> Vec<Graded> {
     let cohort = scores.cohort;
     let mut readers = BTreeMap::<&String, Set>::new();
     for (student, upload) in counted {
@@ -225,14 +229,6 @@ fn shared_work(
             .comments
             .extend(marks.comment.iter().map(|at| cohort.marks.comment[*at].text.trim().to_owned()));
         all.push(graded);
-    }
-
-    for mark in &cohort.marks.comment {
-        if let Some(id) =
-            mark.cluster.as_ref().filter(|id| !cluster::comment_on(&mut all, id, mark.text.trim()))
-        {
-            warnings.push(format!("no failure has the cluster `{}` of a `[[comment]]`", &**id));
-        }
     }
     all
 }

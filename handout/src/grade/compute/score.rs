@@ -10,9 +10,9 @@ use super::Cohort;
 use super::candidates::Bound;
 use super::personal::Personal;
 use super::students::Student;
-use crate::grade::marks::Waive;
+use crate::grade::marks::{HandMark, Waive};
 use crate::grade::run::machine;
-use crate::grade::store::grades::{Graded, Grading, SuiteGrade, Visibility, cause, cents, total};
+use crate::grade::store::grades::{CARRIED, Graded, Grading, SuiteGrade, Visibility, cause, cents, total};
 use crate::grade::store::uploads::Work;
 
 /// The results of the suites that have run, by the hash of the work.
@@ -62,16 +62,20 @@ impl<'a> Scores<'a> {
 
     pub(super) fn with_total(&self, mut graded: Graded, marks: &Personal) -> Graded {
         if let Some(mark) = marks.total.map(|at| &self.cohort.marks.total[at]) {
-            let wanted =
-                mark.score.map_or(self.grading.points() * mark.percent.unwrap_or(0.0) / 100.0, |score| {
-                    score / self.scale
-                });
+            let share = |percent| self.grading.points() * percent / 100.0;
+            let wanted = mark.percent.map_or_else(|| self.points(mark), share);
             graded.adjust(
                 wanted - graded.earned(),
                 format!("the total is set to {}: {}", self.scaled(wanted), mark.why),
             );
         }
         graded
+    }
+
+    /// Returns the score of a hand mark in the points of the tests.
+    fn points(&self, mark: &HandMark) -> f64 {
+        let scale = mark.of.map_or(self.scale, |of| of / self.grading.points());
+        mark.score.unwrap_or(0.0) / scale
     }
 
     /// Returns an upload with its results and all marks except a total.
@@ -84,7 +88,7 @@ impl<'a> Scores<'a> {
             suites: self.results(&work),
             refused: work.refused.clone(),
             notes: work.notes.clone(),
-            doubts: work.doubts.clone(),
+            doubts: [&work.doubts[..], &upload.earlier_flags].concat(),
             ..Graded::new(&upload.name, work.hash.clone())
         };
         graded.notes.extend(upload.mail.as_ref().map(|_| "the course staff added this work".to_owned()));
@@ -107,7 +111,7 @@ impl<'a> Scores<'a> {
         let each =
             marks.adjust.iter().map(|at| &self.cohort.marks.adjust[*at]).map(|mark| match mark.percent {
                 Some(percent) => (tested * percent / 100.0, format!("{} ({} %)", mark.why, percent.abs())),
-                None => (mark.score.unwrap_or(0.0) / self.scale, mark.why.clone()),
+                None => (self.points(mark), mark.why.clone()),
             });
 
         let mut each = Vec::from_iter(each);
@@ -180,7 +184,11 @@ impl<'a> Scores<'a> {
 /// Returns the reasons for a person to look at an upload.
 pub(super) fn concerns(graded: &Graded) -> Vec<String> {
     let broken = graded.has_cause(cause::NO_PROGRAM).then(|| "does not compile".to_owned());
-    graded.doubts.iter().cloned().chain(broken).chain(undecided(graded)).collect()
+    let is_carried =
+        |suite: &SuiteGrade| suite.problem.as_ref().is_some_and(|text| text.starts_with(CARRIED));
+    let carried =
+        graded.suites.iter().any(is_carried).then(|| format!("{CARRIED}; `--again` runs the current ones"));
+    graded.doubts.iter().cloned().chain(broken).chain(carried).chain(undecided(graded)).collect()
 }
 
 /// Returns those reasons for which its points may not be the fault of its code.

@@ -24,6 +24,8 @@ pub(crate) struct Student {
     pub(crate) row: Option<usize>,
     /// Whether only an earlier roster had the student.
     pub(crate) has_left: bool,
+    /// Whether `[[team]]` has taken the student out of the roster's team.
+    is_moved: bool,
     /// The uploads that name the student, also discarded ones.
     pub(crate) own: Set,
     /// The uploads of the student's team, without discarded ones.
@@ -102,9 +104,19 @@ impl Students {
 
     fn add_rows(&mut self, roster: &Roster) {
         self.by_row = roster.table.students().zip(0..).collect();
+        let mut namesakes = BTreeMap::<String, usize>::new();
         for row in roster.table.students() {
+            *namesakes.entry(roster.table.student(row)).or_default() += 1;
+        }
+
+        for row in roster.table.students() {
+            let name = roster.table.student(row);
             self.all.push(Student {
-                name: roster.table.student(row),
+                name: if namesakes[&name] > 1 {
+                    format!("{name} ({})", roster.identifier(row))
+                } else {
+                    name
+                },
                 key: format!("row: {}", roster.key(row)),
                 row: Some(row),
                 has_left: row >= roster.table.first_former,
@@ -121,18 +133,24 @@ impl Students {
     fn discarded(&self, uploads: &Uploads, marks: &Marks, errors: &mut Vec<String>) -> Set {
         let mut discarded = Set::new();
         for name in marks.discard.iter().flat_map(|mark| &mark.uploads) {
+            let number = name.trim().strip_prefix("download ").and_then(|number| number.parse().ok());
+            let is_in_download = |at: &usize| number == Some(uploads.all[*at].download);
             match (uploads.position(name.trim()), self.submission(name)) {
                 (Some(at), _) => discarded.extend([at]),
                 (None, Ok(submission)) => discarded.extend(&self.by_submission[submission]),
-                (None, Err(_)) => {
-                    errors.push(format!("`[[discard]]`: no upload or submission is called `{}`", &**name))
+                _ if (0..uploads.all.len()).any(|at| is_in_download(&at)) => {
+                    discarded.extend((0..uploads.all.len()).filter(is_in_download));
                 }
+                _ => errors.push(format!(
+                    "`[[discard]]`: no upload, submission or download is called `{}`; students.csv lists the uploads",
+                    &**name
+                )),
             }
         }
         discarded
     }
 
-    /// Returns the authors that `[[team]]` gives some submissions, and makes each such list a team.
+    /// Returns the authors that `[[team]]` gives some submissions, and makes each such list a team in place of the roster's.
     fn stated_authors(
         &mut self,
         roster: Option<&Roster>,
@@ -140,6 +158,7 @@ impl Students {
         errors: &mut Vec<String>,
     ) -> BTreeMap<String, Set> {
         let mut stated = BTreeMap::<String, Set>::new();
+        let mut teams = BTreeMap::<usize, Set>::new();
         for mark in &marks.team {
             // Without a roster there are no students to give it to, so it waits for one.
             let Some(roster) = roster else { break };
@@ -151,11 +170,17 @@ impl Students {
                 }
             }
 
-            members.iter().for_each(|member| self.all[*member].team.extend(&members));
+            members.iter().for_each(|member| teams.entry(*member).or_default().extend(&members));
             match self.submission(&mark.submission) {
                 Ok(submission) => stated.entry(submission.clone()).or_default().extend(members),
                 Err(error) => errors.push(format!("`[[team]]`: {error}")),
             }
+        }
+
+        for (at, student) in self.all.iter_mut().enumerate() {
+            student.is_moved = teams.contains_key(&at);
+            student.team.retain(|member| !teams.contains_key(member));
+            student.team = teams.get(&at).unwrap_or(&student.team).clone();
         }
         stated
     }
@@ -194,6 +219,10 @@ impl Students {
                     self.unmatched.insert(name.clone(), unmatched);
                 }
             }
+        }
+        // The upload of a team stays with the members that it has left.
+        if authors.iter().any(|author| !self.all[*author].is_moved) {
+            authors.retain(|author| !self.all[*author].is_moved);
         }
         if people.len() > 1 && authors.iter().any(|author| !self.all[*author].team.is_subset(&authors)) {
             self.disputed.insert(at);

@@ -2,7 +2,7 @@
 //!
 //! A roster has one time for each student, which is about their latest upload. So each run notes that time beside that upload. An
 //! outdated roster, or an outdated download, pairs one time with two uploads; it then belongs to the earlier one, unless
-//! Moodle had already given that another.
+//! Moodle had already given that another. Staff may correct their own columns, so there a changed time stays in doubt.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ pub(super) fn all(
     marks: &Marks,
     errors: &mut Vec<String>,
 ) -> Times {
-    let mut times = in_rosters(uploads);
+    let mut times = in_rosters(uploads, students);
     for (own, upload) in times.of_uploads.iter_mut().zip(&uploads.all) {
         own.extend(in_download(&upload.origin));
     }
@@ -79,10 +79,11 @@ pub(super) fn all(
     }
 
     for (at, upload) in uploads.all.iter().enumerate().filter(|(at, _)| !stated.contains(at)) {
-        if let Some(corrected) =
-            upload.mail.as_ref().and_then(|mail| uploads.position(mail.corrects.as_ref()?))
-        {
-            times.of_uploads[at] = times.of_uploads[corrected].clone();
+        let Some(mail) = &upload.mail else { continue };
+        let meant = mail.corrects.iter().chain(&mail.rivals).filter_map(|id| uploads.position(id));
+        let all = Vec::from_iter(meant.flat_map(|meant| times.of_uploads[meant].clone()));
+        if mail.corrects.is_some() {
+            times.of_uploads[at] = if mail.rivals.is_empty() { all } else { as_alternatives(&all) };
         }
     }
     times
@@ -119,7 +120,7 @@ fn in_download(origin: &Origin) -> impl Iterator<Item = Time> {
     [origin.at.clone().map(Time::At), committed, flag].into_iter().flatten()
 }
 
-fn in_rosters(uploads: &Uploads) -> Times {
+fn in_rosters(uploads: &Uploads, students: &Students) -> Times {
     let dates = Vec::from_iter(
         uploads
             .dates
@@ -127,10 +128,15 @@ fn in_rosters(uploads: &Uploads) -> Times {
             .filter_map(|dated| Some((uploads.position(&dated.upload)?, dated, moment(&dated.times)))),
     );
 
+    // A converted upload was read for the folder's first handout.
+    let mut layouts = uploads.all.iter().filter_map(|upload| Some(&*upload.work.as_ref()?.layout));
+    let first_layout = layouts.find(|layout| !layout.is_empty()).unwrap_or_default();
+
     // Two readings of one upload share its time: before and after staff have unpacked it, or for two handouts.
     let subject = |at: usize, dated: &Dated, moment: &String| {
-        let work = uploads.all[at].work.as_ref();
-        (dated.student.clone(), moment.clone(), work.map(|work| (&work.layout, work.refused.is_some())))
+        let upload = &uploads.all[at];
+        let layout = upload.work.as_ref().map(|work| &*work.layout).filter(|layout| !layout.is_empty());
+        (dated.student.clone(), moment.clone(), layout.unwrap_or(first_layout), upload.is_refused())
     };
     let is_moodles = |dated: &Dated| dated.times.iter().any(|time| matches!(time, Time::Modified(_)));
     // The owner of each time, and whether that is sure.
@@ -144,14 +150,29 @@ fn in_rosters(uploads: &Uploads) -> Times {
         }
     }
 
-    // Staff correct their own columns, so the last value counts. Moodle's time changes only with another upload.
+    let last_moments = BTreeMap::from_iter(dates.iter().map(|(at, _, moment)| (*at, moment)));
+    let fits_later_upload = |at: usize, moment: &String| {
+        let of_team =
+            students.sharers[at].iter().flat_map(|student| students.all[*student].uploads.range(at + 1..));
+        of_team.filter_map(|later| last_moments.get(later)).any(|other| *other == moment)
+    };
+
+    // Moodle's time changes only with another upload. In a column of the staff's, the last value counts.
     let mut latest = BTreeMap::new();
     let mut outdated = Set::new();
     for (at, dated, moment) in &dates {
         let (owner, is_sure) = owners[&subject(*at, dated, moment)];
-        if uploads.all[owner].hash() == uploads.all[*at].hash() {
-            latest.insert((*at, &dated.student, is_moodles(dated).then_some(moment)), &dated.times);
-            outdated.extend((!is_sure).then_some(*at));
+        let key = (*at, &dated.student, is_moodles(dated).then_some(moment));
+        if uploads.all[owner].hash() != uploads.all[*at].hash() {
+            latest.remove(&key);
+            continue;
+        }
+
+        outdated.extend((!is_sure).then_some(*at));
+        let before = latest.insert(key, dated.times.clone());
+        if let Some(before) = before.filter(|before| *before != dated.times && fits_later_upload(*at, moment))
+        {
+            latest.insert((*at, &dated.student, Some(moment)), as_alternatives(&before));
         }
     }
 
@@ -159,10 +180,15 @@ fn in_rosters(uploads: &Uploads) -> Times {
     for ((at, ..), times) in latest {
         for time in times {
             let own = &mut of_uploads[at];
-            own.extend((!own.contains(time)).then(|| time.clone()));
+            own.extend((!own.contains(&time)).then_some(time));
         }
     }
     Times { of_uploads, outdated }
+}
+
+/// Returns times that contradict others, whereas a blank cell gives way to them.
+fn as_alternatives(times: &[Time]) -> Vec<Time> {
+    times.iter().map(|time| if *time == Time::Blank { Time::Punctual } else { time.clone() }).collect()
 }
 
 /// Returns the same text for each spelling of a row's times, since spreadsheets change that.

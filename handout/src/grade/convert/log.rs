@@ -21,6 +21,8 @@ pub(super) struct Log {
     pub(super) header: Header,
     /// The last record of each submission.
     pub(super) records: BTreeMap<String, Record>,
+    /// The hash of the hidden tests, also if only the results of an earlier folder have them.
+    pub(super) hidden: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -118,7 +120,7 @@ impl Log {
             format::newer_schema(first, SCHEMA).is_none(),
             "`{FILE}` has a newer format; use a newer version of this program"
         );
-        let header = serde_json::from_str(first).with_context(|| format!("`{FILE}` is damaged"))?;
+        let header: Header = serde_json::from_str(first).with_context(|| format!("`{FILE}` is damaged"))?;
 
         let mut records = BTreeMap::<String, Record>::new();
         for (line, number) in lines.zip(2..) {
@@ -131,7 +133,7 @@ impl Log {
             }
         }
 
-        let mut log = Self { header, records };
+        let mut log = Self { hidden: header.grading.hidden.clone(), header, records };
         if let Some(earlier) =
             super::read::<Earlier>(old, "earlier.json")?.filter(|earlier| earlier.completes)
         {
@@ -142,6 +144,7 @@ impl Log {
 
     /// Adds the tests that were not run again.
     fn complete(&mut self, earlier: Earlier) {
+        self.hidden = self.hidden.take().or(earlier.grading.hidden);
         let suites = &mut self.header.grading.suites;
         for (suite, old) in earlier.grading.suites {
             let tests = suites.entry(suite).or_default();
@@ -178,7 +181,12 @@ impl Log {
     pub(super) fn grading(&self, settings: &Settings) -> Grading {
         let grading = self.header.grading.clone();
         let suite_hashes = grading.suites.keys().map(|suite| (suite.clone(), self.fingerprint())).collect();
-        Grading { conditions: Some(settings.conditions()), suite_hashes, ..grading }
+        Grading {
+            conditions: Some(settings.conditions()),
+            suite_hashes,
+            hidden: self.hidden.clone(),
+            ..grading
+        }
     }
 }
 

@@ -21,7 +21,7 @@ use crate::grade::intake::dates::Written;
 use crate::grade::marks::late::FIXED_ZONES;
 use crate::grade::marks::typed::Typed;
 use crate::grade::roster::Roster;
-use crate::grade::store::grades::total;
+use crate::grade::store::grades::{CARRIED, total};
 
 /// The abbreviations of zones that the releases knew, with their hours ahead of UTC.
 const ABBREVIATIONS: [(&str, i8); 16] = [
@@ -140,7 +140,7 @@ pub(super) fn take_replacements(document: &mut DocumentMut) -> Result<Vec<Replac
 
 /// Changes the names of tables and keys, the scale of hand marks, and the spelling of times.
 pub(super) fn respell(document: &mut DocumentMut, log: &Log, scales: &Scales) -> Result<Pending> {
-    respell_hand_marks(document, scales.new);
+    respell_hand_marks(document, scales);
     respell_times(document, log.header.deadline.as_deref())?;
     if let Some(most) = scales.out_of {
         document["out_of"] = value(most);
@@ -150,9 +150,11 @@ pub(super) fn respell(document: &mut DocumentMut, log: &Log, scales: &Scales) ->
     let reviews = ["reviewed", "zero_if_absent"].into_iter().flat_map(|kind| take(document, kind));
     let reviewed = Vec::from_iter(reviews.flat_map(|table| texts(&table, "submissions")));
     if !reasons.is_empty() {
-        let reasons = reasons
-            .into_iter()
-            .map(|reason| if reason.starts_with("made with") { "made with".to_owned() } else { reason });
+        let reasons = reasons.into_iter().map(|reason| match reason {
+            _ if reason.starts_with("made with") => "made with".to_owned(),
+            _ if reason.starts_with("still graded on the earlier tests") => CARRIED.to_owned(),
+            _ => reason,
+        });
         push(document, "reviewed", Table::from_iter([("reasons", list(reasons))]));
     }
 
@@ -185,13 +187,14 @@ fn rename(table: &mut Table, old: &str, new: &str, convert: fn(Vec<String>) -> I
     }
 }
 
-fn respell_hand_marks(document: &mut DocumentMut, scale: f64) {
+fn respell_hand_marks(document: &mut DocumentMut, scales: &Scales) {
     let number = |item: &Item| item.as_float().or(item.as_integer().map(|whole| whole as f64));
     for (old, new, sign) in [("award", "adjust", 1.0), ("deduct", "adjust", -1.0), ("total", "total", 1.0)] {
         for mut table in take(document, old) {
             if let Some(points) = table.get("points").and_then(number) {
                 table.remove("points");
-                table["score"] = value(total([sign * points * scale]));
+                table["score"] = value(total([sign * points * scales.new]));
+                table.extend(scales.of.map(|all| ("of", value(all))));
             }
             if let Some(percent) = table.get("percent").and_then(number) {
                 table["percent"] = value(sign * percent);

@@ -20,13 +20,13 @@ use crate::console::note;
 use crate::generate;
 use crate::grade::compute::Cohort;
 use crate::grade::compute::grades::Grades;
-use crate::grade::folder::{Folder, REPORTS};
+use crate::grade::folder::{Folder, REPORTS, SETTINGS};
 use crate::grade::marks::{FILE as MARKS, Marks, in_file};
 use crate::grade::report::summary;
 use crate::grade::run::exam;
 use crate::grade::settings::{self, Seed, Settings};
 use crate::grade::store::results::Results;
-use crate::grade::store::stored;
+use crate::grade::store::{files, stored};
 use crate::grade::testing;
 use log::Log;
 use reports::Reports;
@@ -39,6 +39,11 @@ const SCHEMA: u32 = 1;
 /// The old files besides the reports. The log comes last, since it marks the folder as old.
 const FILES: [&str; 7] =
     ["class.json", "downloads.json", "earlier.json", "roster.json", "ties.json", "submissions", log::FILE];
+
+/// Returns whether it is the grading folder of any release.
+pub(crate) fn has_begun(folder: &Folder) -> bool {
+    settings::are_in(folder) || is_needed(folder)
+}
 
 pub(crate) fn is_needed(folder: &Folder) -> bool {
     !settings::are_in(folder) && (log::is_in(&folder.0) || log::is_in(&folder.join(BACKUP)))
@@ -64,11 +69,10 @@ fn move_aside(folder: &Folder, old: &Path) -> Result<()> {
     if !old.exists() {
         Log::read(&folder.0)?;
         marks::read(&folder.join(MARKS)).with_context(|| in_file(&folder.join(MARKS)))?;
-        for name in ["store", "results", "mailed", settings::FILE]
-            .into_iter()
-            .filter(|name| folder.join(name).exists())
+        for name in
+            ["store", "results", "mailed", SETTINGS].into_iter().filter(|name| folder.join(name).exists())
         {
-            crate::grade::store::files::set_aside(&folder.join(name))?;
+            files::set_aside(&folder.join(name))?;
         }
     }
 
@@ -131,7 +135,7 @@ fn settings(folder: &Folder, log: &Log) -> Result<Settings> {
     }
     // If the link is gone, the setting still keeps a later run from grading without them.
     let link = std::path::absolute(folder.scratch().join("hidden"))?;
-    let hidden = grading.hidden.as_ref().map(|_| fs::read_link(&link).unwrap_or(link));
+    let hidden = log.hidden.as_ref().map(|_| fs::read_link(&link).unwrap_or(link));
 
     let limits = grading.conditions.as_ref();
     Ok(Settings {

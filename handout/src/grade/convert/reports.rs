@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::grade::compute::students::Students;
-use crate::grade::report::RESULTS;
+use crate::grade::folder::RESULTS;
 use crate::grade::report::summary::{LastGrade, LastGrades};
 use crate::grade::store::grades::{Graded, cents};
 use crate::grade::store::uploads::Uploads;
@@ -58,7 +58,7 @@ impl Reports {
                 .chain(student.uploads.iter().map(|at| &uploads.all[*at].name));
             let of_submission = names.take(1).find_map(|name| self.points.get(name).copied());
 
-            if student.row.is_some() || !student.uploads.is_empty() {
+            if student.row.is_some() || of_submission.is_some() {
                 let points = line.and_then(|line| line.points).or(of_submission).unwrap_or(0.0);
                 grades.insert(
                     student.key.clone(),

@@ -9,7 +9,7 @@ use toml_edit::DocumentMut;
 
 use super::marks;
 use super::reports::Reports;
-use crate::grade::report::GRADEBOOK;
+use crate::grade::folder::GRADEBOOK;
 use crate::grade::roster::Roster;
 use crate::grade::roster::added::Added;
 use crate::grade::roster::history::normal;
@@ -49,6 +49,8 @@ pub(super) struct Converted {
 pub(super) struct Scales {
     pub(super) old: f64,
     pub(super) new: f64,
+    /// The maximum of the tests, if only a later export will give the scale.
+    pub(super) of: Option<f64>,
     /// The maximum that `marks.toml` has to state, because the export has another or none.
     pub(super) out_of: Option<f64>,
 }
@@ -64,7 +66,8 @@ impl Scales {
         Self {
             old: scale(out_of),
             new: scale(wanted.or(stated)),
-            out_of: wanted.filter(|most| *most != stated.unwrap_or(all)),
+            of: wanted.or(stated).is_none().then_some(all),
+            out_of: wanted.filter(|most| Some(*most) != stated),
         }
     }
 }

@@ -17,13 +17,13 @@ use crate::grade::intake::origin::{Commit, Origin};
 use crate::grade::marks::Marks;
 use crate::grade::marks::late::Time;
 use crate::grade::roster::Roster;
-use crate::grade::store::grades::{Graded, SuiteGrade, total};
+use crate::grade::store::grades::{CARRIED, Graded, SuiteGrade, total};
 use crate::grade::store::results::Results;
 use crate::grade::store::uploads::{Dated, Mail, Upload, Uploads, Work};
 use crate::grade::store::{stored, work};
 
-/// The beginning of the flags that `ties.json` raised about marks and times that were older than their upload.
-const STALE: &str = "the upload has changed";
+/// The beginnings of the flags that `ties.json` raised about marks and times that were not those of their upload.
+const STALE: [&str; 2] = ["the upload has changed", "the roster shows a new upload"];
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -76,16 +76,18 @@ pub(super) fn convert(
     for record in log.records.values().filter(|record| !is_spare(record)) {
         let mut graded = record.graded.clone();
         if record.carried.as_ref().is_some_and(|tests| *tests != log.fingerprint()) {
-            graded.doubts.push("an earlier release carried its results over from other tests; `--again` runs the current ones".to_owned());
+            for SuiteGrade { problem, .. } in &mut graded.suites {
+                *problem =
+                    Some(problem.as_ref().map_or(CARRIED.to_owned(), |own| format!("{CARRIED}: {own}")));
+            }
         }
         let flags = reports
             .students
             .iter()
             .filter(|line| line.submission == graded.name)
             .flat_map(|line| line.flags.split("; "));
-        graded
-            .doubts
-            .extend(BTreeSet::from_iter(flags.filter(|flag| flag.starts_with(STALE)).map(str::to_owned)));
+        let stale = flags.filter(|flag| STALE.iter().any(|start| flag.starts_with(start)));
+        let stale = BTreeSet::from_iter(stale.map(str::to_owned));
 
         let times = ties.times.get(&json!([graded.name, graded.hash, graded.origin.order()]).to_string());
         let known = converter.converted.uploads.all.len();
@@ -93,6 +95,7 @@ pub(super) fn convert(
             converter.add_version(version, &graded, times.map_or(&[], Vec::as_slice))?;
         }
         let at = converter.add(&graded, converter.folder(&graded.name), None)?;
+        converter.converted.uploads.all[at].earlier_flags.extend(stale);
         converter.converted.latest.insert(graded.name, at);
         if record.is_withdrawn {
             converter.converted.withdrawn.extend(known..converter.converted.uploads.all.len());
@@ -223,7 +226,7 @@ impl Converter<'_> {
         let replaced = Vec::from_iter(earlier_mails.chain([original]));
         self.converted.discarded.extend(replaced.iter().map(|at| (*at, "a mailed file replaced it")));
 
-        let mail = Mail { student: name.clone(), hash: mailed.hash.clone(), corrects };
+        let mail = Mail { student: name.clone(), hash: mailed.hash.clone(), corrects, rivals: Vec::new() };
         let graded = Graded { name: name.clone(), origin: Origin::default(), ..mailed.clone() };
         let at = self.add(&graded, self.folder(&mailed.name), Some(mail))?;
         self.converted.discarded.remove(&at);

@@ -79,6 +79,8 @@ pub(crate) struct Waive {
 pub(crate) struct HandMark {
     pub(crate) students: Vec<Typed>,
     pub(crate) score: Option<f64>,
+    /// The maximum that the score is out of, if not the gradebook's.
+    pub(crate) of: Option<f64>,
     pub(crate) percent: Option<f64>,
     pub(crate) why: String,
 }
@@ -156,8 +158,16 @@ impl Marks {
             }
             None => anyhow::Error::new(error),
         })?;
-        let mut tables = document.iter().filter_map(|(_, item)| Item::as_array_of_tables(item)).flatten();
-        if tables.any(|table| table.contains_key("points")) {
+        let tables = || document.iter().filter_map(|(_, item)| Item::as_array_of_tables(item)).flatten();
+        let mut all = tables().chain(document.iter().filter_map(|(_, item)| item.as_table()));
+        ensure!(
+            !all.any(|table| table.contains_key("out_of")),
+            "`out_of` has to stand before the first table"
+        );
+        if let Some((name, _)) = document.iter().find(|(name, item)| *name != "late" && item.is_table()) {
+            bail!("only `[late]` has single brackets; write `[[{name}]]`");
+        }
+        if tables().any(|table| table.contains_key("points")) {
             bail!(
                 "hand marks have no `points`; write `score`, on the gradebook's scale, in `[[total]]` or `[[adjust]]`"
             );
@@ -196,6 +206,10 @@ impl Marks {
                 earned.is_none() || at_least.is_none(),
                 "`[[waive]]` of `{test}` has `earned` or `at_least`, not both"
             );
+        }
+        for HandMark { score, of, why, .. } in self.adjust.iter().chain(&self.total) {
+            let is_valid = of.is_none_or(|of| of > 0.0 && of.is_finite() && score.is_some());
+            ensure!(is_valid, "`of` for `{why}` must be above 0, and needs a `score`");
         }
         for HandMark { score, percent, why, .. } in &self.adjust {
             let is_valid = score.xor(*percent).is_some_and(f64::is_finite)

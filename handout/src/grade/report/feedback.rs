@@ -9,6 +9,7 @@ use anyhow::Result;
 
 use super::gradescope;
 use crate::archive;
+use crate::grade::folder::{FEEDBACK, GROUP_FEEDBACK};
 use crate::grade::intake::origin::Origin;
 use crate::grade::report::class::Class;
 use crate::grade::report::recipients::Address;
@@ -16,10 +17,6 @@ use crate::grade::store::files::{discard, save};
 use crate::grade::store::grades::{Graded, Visibility};
 use crate::tree::{File, Tree};
 
-/// The zip's name, in the folder of results.
-pub(crate) const ZIP: &str = "feedback.zip";
-/// The zip for the versions of Moodle that look up a team by the number of its group, and not by those of its members.
-pub(crate) const GROUP_ZIP: &str = "feedback-by-group.zip";
 pub(super) const TEXT: &str = "feedback.txt";
 
 /// Writes the text of each submission, and the zip if the class came from a platform that takes one. Returns the submissions that it lacks.
@@ -52,7 +49,7 @@ pub(super) fn write(
         }
     }
 
-    for (path, files) in [(out.join(ZIP), all), (out.join(GROUP_ZIP), by_group)] {
+    for (path, files) in [(out.join(FEEDBACK), all), (out.join(GROUP_FEEDBACK), by_group)] {
         if files.0.is_empty() {
             discard(&path)?;
         } else {
@@ -187,7 +184,7 @@ mod tests {
         assert_eq!(write(&class, &headings, &Vec::from_iter(addresses), dir.path()).unwrap(), ["plain"]);
 
         let text = |name| fs::read_to_string(dir.path().join("submissions").join(name).join(TEXT)).unwrap();
-        let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(ZIP)).unwrap()).unwrap();
+        let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(FEEDBACK)).unwrap()).unwrap();
         let bare = std::io::read_to_string(archive.by_name("team1_12_81_feedback.txt").unwrap()).unwrap();
         assert!(!bare.contains("Replay"), "a bare text comes without traces");
         let names = (0..archive.len())

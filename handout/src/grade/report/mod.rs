@@ -20,6 +20,8 @@ use portable::output;
 use crate::grade::compute::Cohort;
 use crate::grade::compute::flags::Flag;
 use crate::grade::compute::grades::{Grade, Grades};
+use crate::grade::folder::RESULTS;
+use crate::grade::marks::Comment;
 use crate::grade::store::files::save;
 use crate::grade::store::grades::Graded;
 use crate::grade::store::results::{self, Results};
@@ -27,11 +29,7 @@ use crate::grade::store::work;
 
 use class::Class;
 
-pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
 pub(super) use summary::publish;
-
-pub(super) const GRADEBOOK: &str = "gradebook.csv";
-pub(super) const RESULTS: &str = "results.jsonl";
 
 /// A class whose reports are written.
 #[derive(Debug)]
@@ -46,7 +44,12 @@ pub(super) struct Written {
 
 /// Writes all reports but the gradebook.
 pub(super) fn write(cohort: &Cohort<'_>, grades: Grades, results: Results<'_>) -> Result<Written> {
-    let Grades { students, graded, flags, warnings, scale } = grades;
+    let Grades { students, mut graded, flags, mut warnings, scale } = grades;
+    for Comment { cluster: id, text, .. } in &cohort.marks.comment {
+        if let Some(id) = id.as_ref().filter(|id| !cluster::comment_on(&mut graded, id, text.trim())) {
+            warnings.push(format!("no failure has the cluster `{}` of a `[[comment]]`", &**id));
+        }
+    }
     let class = Class { grading: results.grading.clone(), graded, scale };
     let out = &results.folder.0.canonicalize()?;
 

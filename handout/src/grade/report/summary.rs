@@ -6,11 +6,11 @@ use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
 use super::class::Class;
-use super::{FEEDBACK, GRADEBOOK, GROUP_FEEDBACK, Written, cluster};
+use super::{Written, cluster};
 use crate::console::{count, listed, say};
 use crate::grade::compute::flags::Flag;
 use crate::grade::compute::grades::{Grade, LeftOut};
-use crate::grade::folder::Folder;
+use crate::grade::folder::{FEEDBACK, Folder, GRADEBOOK, GROUP_FEEDBACK};
 use crate::grade::marks;
 use crate::grade::roster::Roster;
 use crate::grade::store::grades::{Graded, cents};
@@ -34,12 +34,12 @@ pub(crate) fn publish(written: &Written, mut roster: Option<&mut Roster>, folder
         write_gradebook(written, roster, folder)?;
     }
 
-    let last: LastGrades = stored::read_if_present(&folder.stored(LAST))?.unwrap_or_default();
+    let last = stored::read_if_present(&folder.stored(LAST))?.map(|last| by_student(last, students));
     let now =
         students.iter().map(|one| (one.key.clone(), LastGrade { name: one.name.clone(), grade: one.grade }));
     let now = LastGrades::from_iter(now);
     say(overview(class).trim_end());
-    list("grades changed", changes(&last, &now));
+    list("grades changed", last.map(|last| changes(&last, &now)).unwrap_or_default());
     stored::write(&folder.stored(LAST), &now)?;
 
     written.warnings.iter().for_each(|warning| say(format!("warning: {warning}")));
@@ -67,15 +67,30 @@ fn write_gradebook(written: &Written, roster: &mut Roster, folder: &Folder) -> R
     files::save(&folder.join(GRADEBOOK), roster.gradebook(&grades, written.class.most())?)
 }
 
+/// Gives the grade of a submission that had no row in a roster to the students who have it now.
+fn by_student(mut last: LastGrades, students: &[Grade]) -> LastGrades {
+    let new = students.iter().filter(|one| one.row.is_some() && !last.contains_key(&one.key));
+    let matched = Vec::from_iter(new.filter_map(|one| {
+        let submission = one.submission.as_ref()?;
+        Some((one, submission, last.get(submission)?.grade))
+    }));
+    for (one, submission, grade) in matched {
+        last.remove(submission);
+        last.insert(one.key.clone(), LastGrade { name: one.name.clone(), grade });
+    }
+    last
+}
+
 /// Returns a line for each grade that differs, whatever the cause is.
 fn changes(last: &LastGrades, now: &LastGrades) -> Vec<String> {
-    if last.keys().all(|key| !now.contains_key(key)) {
-        return Vec::new();
-    }
-
     let line = |key: &String| {
-        let [before, after] =
-            [last, now].map(|all| all.get(key).map_or("no grade".to_owned(), |one| one.grade.to_string()));
+        let before = last.get(key).map_or("no grade".to_owned(), |one| one.grade.to_string());
+        let gone = if key.starts_with("row: ") {
+            "no grade, since the export lacks the student"
+        } else {
+            "no grade"
+        };
+        let after = now.get(key).map_or(gone.to_owned(), |one| one.grade.to_string());
         let name = &now.get(key).or(last.get(key))?.name;
         (before != after).then(|| format!("{}: {before} → {after}", listed([name])))
     };

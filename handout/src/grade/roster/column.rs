@@ -95,7 +95,9 @@ pub(super) fn find(table: &Table, name: Option<&str>) -> Result<Column> {
         (similar, all) => {
             let headings =
                 listed(if similar.is_empty() { &all } else { similar }.iter().map(|at| &table.header[*at]));
-            Column::New(Some(format!("`--column` has to name one of its assignments: {headings}")))
+            Column::New(Some(format!(
+                "`--column` has to be the whole name of an assignment in the export: {headings}"
+            )))
         }
     })
 }

@@ -53,6 +53,13 @@ impl Roster {
         shown.map(|(key, cell)| (key, Some(cell).filter(|cell| !column::is_blank(cell)))).collect()
     }
 
+    /// Returns the grade in a row of the export, if it has one.
+    pub(crate) fn exported_grade(&self, row: usize) -> Option<String> {
+        Some(&self.table.rows[row][self.column])
+            .filter(|cell| !column::is_blank(cell))
+            .map(|cell| normal(cell))
+    }
+
     /// Takes the grades of the export for those that the platform has, unless it is an older one.
     pub(crate) fn note_platform_grades(&mut self) {
         let mut history = std::mem::take(&mut self.kept.history);

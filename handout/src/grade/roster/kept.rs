@@ -1,5 +1,6 @@
 //! Keeps the roster in the grading folder, and updates it from a new export.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -32,6 +33,8 @@ pub(crate) struct Kept {
     /// The last maximum that an export stated for that column.
     pub(crate) maximum: Option<f64>,
     pub(crate) history: History,
+    /// The histories of the columns that were chosen before, by heading.
+    pub(crate) other_columns: BTreeMap<String, History>,
 }
 
 impl Kept {
@@ -47,14 +50,16 @@ impl Kept {
         let found = column::find(table, named)?;
         let was_assignment = self.heading.as_deref().and_then(column::assignment).is_some();
         match (&found, &self.heading) {
-            (Column::New(Some(question)), _) if named.is_none() => bail!("{question}"),
+            (Column::New(Some(question)), _) if named.is_none() || is_renamed => bail!("{question}"),
             (Column::At(at), Some(heading)) if !is_renamed => ensure!(
                 !was_assignment || column::assignment(&table.header[*at]).is_none(),
                 "it lacks the column `{heading}`, which was filled before; `--column` names another"
             ),
             // An assignment that is gone may be this one under a new name.
-            (Column::At(at), Some(_)) if before.map_or(!was_assignment, |before| before != *at) => {
-                (self.history, self.maximum) = (History::default(), None);
+            (Column::At(at), Some(heading)) if before.map_or(!was_assignment, |before| before != *at) => {
+                let history = self.other_columns.remove(&table.header[*at]).unwrap_or_default();
+                self.other_columns.insert(heading.clone(), std::mem::replace(&mut self.history, history));
+                self.maximum = None;
             }
             _ => {}
         }

@@ -177,6 +177,9 @@ pub(crate) struct Adjustment {
     pub(crate) why: String,
 }
 
+/// The beginning of the problem of a converted result that may be outdated.
+pub(crate) const CARRIED: &str = "an earlier release carried these results over from other tests";
+
 /// The result of one suite.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SuiteGrade {

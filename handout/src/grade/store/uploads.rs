@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::grade::folder::Folder;
-use crate::grade::intake::origin::{Origin, is_default};
+use crate::grade::intake::origin::{Origin, Person, is_default};
 use crate::grade::intake::{Content, Course};
 use crate::grade::marks::late::Time;
 use crate::grade::store::{stored, work};
@@ -38,10 +38,16 @@ pub(crate) struct Upload {
     /// The name of its submission, which all uploads of a student share.
     pub(crate) name: String,
     pub(crate) origin: Origin,
+    /// The number of the run that added it, among those that added any; 0 for mailed and converted work.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) download: usize,
     /// A commit has none until it may count.
     pub(crate) work: Option<Work>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) mail: Option<Mail>,
+    /// The flags that were open when its folder was converted, and that nothing else would raise.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) earlier_flags: Vec<String>,
 }
 
 /// The contents of an upload.
@@ -71,6 +77,8 @@ pub(crate) struct Mail {
     pub(crate) hash: String,
     /// The upload whose time it has.
     pub(crate) corrects: Option<String>,
+    /// The other uploads that could count then. It may be meant for one of those, so it has their times too.
+    pub(crate) rivals: Vec<String>,
 }
 
 /// The times in a student's row of a roster, with the upload that was the latest then.
@@ -116,13 +124,17 @@ impl Upload {
         // In Moodle, a group may have the number of a participant, so only the name tells them apart.
         let is_moodles = origin.people.iter().any(|person| person.moodle.is_some());
         let submitter = origin.submitter().filter(|_| !is_moodles).unwrap_or_else(|| name.to_owned());
+        // In Gradescope, the members of a submission can change.
+        let is_gradescopes = |entry: &&String| entry.starts_with("submission_") && origin.at.is_some();
+        let submitter = origin.uploads.iter().find(is_gradescopes).unwrap_or(&submitter);
+
         let hash = work.as_ref().map(|work| &work.hash);
         let id = short_hash(&match (&mail, &origin.commit) {
             (Some(mail), _) => json!([mail.student, mail.hash]),
             (_, Some(commit)) => json!([submitter, commit.id]),
             _ => json!([submitter, hash, origin.at, origin.late, origin.attachment]),
         });
-        Self { id, name: name.to_owned(), origin, work, mail }
+        Self { id, name: name.to_owned(), origin, download: 0, work, mail, earlier_flags: Vec::new() }
     }
 
     /// Returns the hash of its files, if it has some.
@@ -160,8 +172,14 @@ impl Uploads {
         };
 
         let old = &mut self.all[at];
-        for (person, before) in new.origin.people.iter_mut().zip(&old.origin.people) {
-            person.former_names = before.names().filter(|name| **name != person.name).cloned().collect();
+        for person in &mut new.origin.people {
+            let before = old.origin.people.iter().filter(|before| before.id() == person.id());
+            person.former_names =
+                before.flat_map(Person::names).filter(|name| **name != person.name).cloned().collect();
+        }
+        // A converted commit has the time at which its work was first committed.
+        if let Some((commit, before)) = new.origin.commit.as_mut().zip(old.origin.commit.as_ref()) {
+            commit.time = before.time;
         }
         if new.origin.people.is_empty() {
             new.origin.people.clone_from(&old.origin.people);

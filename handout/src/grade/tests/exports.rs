@@ -70,7 +70,7 @@ fn an_unusable_export_is_refused_with_advice() {
         ("PK\u{3}\u{4}", "save it as CSV"),
         (
             &format!("{CANVAS},Quiz (7),Lab (8)\nA,1,a,X,,"),
-            "`--column` has to name one of its assignments: Quiz (7), Lab (8)",
+            "`--column` has to be the whole name of an assignment in the export: Quiz (7), Lab (8)",
         ),
     ] {
         let error =
@@ -88,7 +88,6 @@ fn a_column_that_the_platform_would_not_import_is_flagged() {
     for (roster, column, flag) in [
         (format!("{WORKSHEET}\nParticipant 1,A,,40"), "Lab", "reads `Grade` only"),
         (format!("{CANVAS}\nA,1,a,X"), "Final Score", "for a total"),
-        (format!("{CANVAS},Quiz (7)\nA,1,a,X,"), "Lab", "one of its assignments"),
         ("Name,ID,SIS Login ID,Section\nA,1,a,X".to_owned(), "Lab", "as it exports them"),
     ] {
         Folder::new(roster, "").with(&format!("--column={column}")).grade(&[("a.zip", 40)]).gives("40", flag);
@@ -217,6 +216,16 @@ fn the_column_is_found_again_and_another_keeps_its_grades() {
 }
 
 #[test]
+fn a_wrong_column_is_refused_or_can_be_taken_back() {
+    let mut out = Folder::new(format!("{CANVAS},Quiz (6),Lab (7)\nA,1,a,X,,"), "");
+    out.with("--column=Lab").grade(&[("a.zip", 30)]);
+    out.export(format!("{CANVAS},Quiz (6),Lab (7)\nA,1,a,X,,30"));
+
+    assert!(out.try_run(&["--column=Lap"]).unwrap_err().contains("Quiz (6), Lab (7)"));
+    out.run(&["--column=Quiz"]).run(&["--column=Lab", "--handout", "fixed"]).imports("33");
+}
+
+#[test]
 fn feedback_goes_to_the_latest_upload_of_each_member() {
     let names = |out: &Folder, file: &str| {
         let archive = zip::ZipArchive::new(std::fs::File::open(out.path("g").join(file)).unwrap()).unwrap();
@@ -238,4 +247,13 @@ fn feedback_goes_to_the_latest_upload_of_each_member() {
         .grade(&[("a_1_6_a.zip", 30)])
         .gives("30 30", "");
     assert_eq!(names(&out, "feedback.zip"), "a_1_7_feedback.zip b_2_5_feedback.zip");
+}
+
+#[test]
+fn an_export_in_which_an_edit_is_undone_may_be_an_old_one() {
+    let export = |grade: &str| format!("{CANVAS},Lab (7)\nA,1,a,X,{grade}");
+    let mut out = Folder::new(export(""), "");
+    out.grade(&[("a.zip", 30)]).export(export("30")).export(export("0")).gives("30", "").imports("");
+    out.export(export("30")).gives("30?", "this export has 30, like an older one");
+    out.mark("[[overwrite]]\nstudents = ['a']\nplatform_grade = '0'").gives("30", "").imports("30");
 }

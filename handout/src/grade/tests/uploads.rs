@@ -97,7 +97,7 @@ fn a_worksheet_dates_the_download_that_it_comes_with() {
     out.download(&[(IN_MOODLE, 30)]).run(&["in"]).gives("30", "");
 
     // It is older.
-    out.grade(&[(IN_MOODLE, 40)]).gives("40?", "no download or roster has it");
+    out.grade(&[(IN_MOODLE, 40)]).gives("40?", "no worksheet has it");
     out.export(worksheet("A", 11)).gives("36", "");
 
     // Either the same files came again, or the first worksheet was outdated.
@@ -113,6 +113,60 @@ fn staff_can_correct_their_own_column_of_times() {
     out.grade(&[("a.zip", 20)]).gives("20", "").export("login,days late\na,2").gives("16", "");
     out.grade(&[("a.zip", 40)]).gives("40?", "the grade depends on its time");
     out.export("login,days late\na,3").gives("28", "");
+
+    // The value is that of the earlier upload, so the export may be an old one.
+    out.export("login,days late\na,2").gives("40?", "the grade depends on its time");
+}
+
+#[test]
+fn a_changed_time_that_may_be_a_later_uploads_is_in_doubt() {
+    // The export is given before its download.
+    let mut out = Folder::new("login,days late\na,", LATE);
+    out.grade(&[("a.zip", 40)]).export("login,days late\na,2");
+    out.grade(&[("a.zip", 20)]).gives("40?", "its times contradict each other");
+
+    // Staff enter a team's lateness for all members.
+    let mut out = Folder::new("login,team,days late\na,Red,\nb,Red,", LATE);
+    out.grade(&[("a.zip", 40)]).roster = "login,team,days late\na,Red,2\nb,Red,2".to_owned();
+    out.grade(&[("a.zip", 40), ("b.zip", 20)]).gives("40? 40?", "its times contradict each other");
+}
+
+#[test]
+fn mailed_work_that_may_correct_either_upload_needs_its_time() {
+    let mut out = Folder::new(canvas([""; 2]), ONCE);
+    out.grade(&[("a_1_5_a.zip", 20)]).write("g/mailed/a/tally.rs", "// 40");
+    out.grade(&[("a_LATE_1_6_a.zip", 10)]).gives("40? 0", "may correct any of several uploads");
+
+    // The upload is discarded in the run that adds its correction.
+    let mut out = Folder::new(canvas([""; 2]), ONCE);
+    out.grade(&[("a_LATE_1_5_a.zip", 40)]).write("g/mailed/a/tally.rs", "// 30");
+    let id = out.id(0);
+    out.mark(&format!("[[discard]]\nuploads = ['{id}']")).gives("27 0", "");
+}
+
+#[test]
+fn a_stated_team_replaces_that_of_the_roster() {
+    let mut out = Folder::new("login,team\na,Red\nb,Red\nc,Blue\nd,Blue", "");
+    out.grade(&[("a.zip", 30), ("Blue.zip", 40)]).gives("30 30 40 40", "");
+    out.mark("[[team]]\nsubmission = 'a'\nstudents = ['a', 'b', 'c']").gives("30 30 30 40", "");
+
+    out.marks.clear();
+    out.mark("[[team]]\nsubmission = 'a'\nstudents = ['a']").gives("30 0? 40 40", "no submission");
+}
+
+#[test]
+fn a_member_who_is_removed_in_gradescope_loses_that_upload() {
+    let mut out = Folder::new("Name,SID\nA,1\nB,2", "");
+    let mut download = |members: &str, grades: &str| {
+        let metadata =
+            format!("submission_7:\n  :submitters:\n{members}  :created_at: 2026-02-09 12:00:00 Z\n");
+        out.write("in/submission_7/a.zip", work(40));
+        out.write("in/submission_metadata.yml", metadata);
+        out.run(&["in", "export.csv"]).gives(grades, "");
+    };
+    let [a, b] = [("A", 1), ("B", 2)].map(|(name, id)| format!("  - :name: {name}\n    :sid: '{id}'\n"));
+    download(&format!("{b}{a}"), "40 40");
+    download(&a, "40 0");
 }
 
 #[test]
@@ -190,4 +244,22 @@ fn a_students_handout_may_be_any_that_the_folder_was_graded_with() {
 
     out.run(&["--handout", "old"]).write("in/b.zip", with_edition(20));
     out.run(&["in", "--handout", "fixed"]).gives("13 23", "");
+}
+
+#[test]
+fn the_download_of_another_assignment_can_be_discarded_as_a_whole() {
+    let mut out = Folder::new("", "");
+    out.grade(&[("a_1_10_a.zip", 40), ("b_2_11_a.zip", 30)]);
+    out.grade(&[("a_1_20_a.zip", 10), ("b_2_21_a.zip", 10), ("c_3_22_a.zip", 10)]).gives("10 10 10", "");
+    out.mark("[[discard]]\nuploads = ['download 2']").gives("40 30", "");
+    out.grade(&[("a_1_10_a.zip", 40), ("b_2_30_a.zip", 20)]).gives("40 20", "");
+}
+
+#[test]
+fn a_download_that_broke_off_adds_nothing() {
+    let mut out = Folder::new("", "");
+    let whole = crate::grade::intake::tests::zip(&[("b.zip".to_owned(), super::folder::work(20))]);
+    out.grade(&[("a.zip", 40)]).write("half.zip", &whole[..whole.len() / 2]);
+    assert!(out.try_run(&["half.zip"]).unwrap_err().contains("cannot unpack"));
+    out.run(&[]).gives("40", "");
 }
