@@ -7,6 +7,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use crate::console::listed;
 use crate::grade::compute::Cohort;
 use crate::grade::compute::grades::Grades;
+use crate::grade::compute::students::IN_ROSTER;
 use crate::grade::folder::Folder;
 use crate::grade::intake::origin::Platform;
 use crate::grade::intake::{self, Course, Intake};
@@ -75,6 +76,11 @@ impl Grade {
         exam.iter().try_for_each(|exam| exam.keep(folder))?;
 
         let mut uploads = Uploads::read(folder)?;
+        if !Roster::is_in(folder) {
+            // Deleting the roster takes back all exports, with their times.
+            uploads.dates.retain(|dated| !dated.student.starts_with(IN_ROSTER));
+            uploads.write(folder)?;
+        }
         let receiver = Receiver { folder, roster: roster.as_ref(), marks: &marks, course: course.as_ref() };
         roster.iter().try_for_each(|roster| roster.write(folder))?;
         receiver.receive(&mut uploads, intake)?;

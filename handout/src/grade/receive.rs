@@ -32,8 +32,13 @@ impl Receiver<'_> {
             .map(|course| self.add_downloads(uploads, intake, course))
             .transpose()?
             .unwrap_or_default();
+        let students = self.cohort(uploads)?.students;
+        let void = listed(given.intersection(&students.void).map(|at| &uploads.all[*at].name));
+        if !void.is_empty() {
+            note(format!("warning: these came with a discarded download, and still do not count: {void}"));
+        }
         if let Some(roster) = self.roster {
-            let dates = times::observe(uploads, &self.cohort(uploads)?.students, roster, &given);
+            let dates = times::observe(uploads, &students, roster, &given);
             uploads.dates.extend(dates);
         }
         uploads.write(self.folder)?;
@@ -149,7 +154,7 @@ impl Receiver<'_> {
             .into_iter()
             .chain(base)
             .filter_map(|upload| work::read(self.folder, upload.hash()?))
-            .last();
+            .next_back();
         let work = Work::keep(mailed.read_over(&base.unwrap_or_default(), course), self.folder, course)?;
 
         let rivals = student.iter().flat_map(|student| cohort.needed(student)).filter_map(upload);

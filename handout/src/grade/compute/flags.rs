@@ -114,7 +114,9 @@ impl<'a> Flags<'a> {
         let cohort = self.scores.cohort;
         for (submission, unmatched) in &cohort.students.unmatched {
             let identifier = |at: &usize| Some(cohort.roster?.identifier(cohort.students.all[*at].row?));
-            let guess = unmatched.guesses.first().filter(|_| unmatched.guesses.len() == 1);
+            let is_one_team =
+                |first: &&usize| unmatched.guesses.is_subset(&cohort.students.all[**first].team);
+            let guess = unmatched.guesses.first().filter(is_one_team);
             let team = guess.iter().flat_map(|at| &cohort.students.all[**at].team).filter_map(identifier);
             let team = Vec::from_iter(team.map(|name| quoted(&name)));
             let (name, guess) =

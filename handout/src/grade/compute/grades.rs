@@ -1,6 +1,6 @@
 //! The grades of a class: each student's grade with its grounds, the work behind it, and whether it goes into the gradebook.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
@@ -101,7 +101,7 @@ impl Grades {
         );
         let warnings =
             Vec::from_iter((!above.is_empty()).then(|| format!("above the maximum of {most}: {above}")));
-        let graded = shared_work(&scores, &counted_uploads);
+        let graded = shared_work(&scores, &counted_uploads, &mut students);
         Ok(Self { students, graded, flags, warnings, scale: scores.scale })
     }
 }
@@ -210,15 +210,21 @@ fn against_platform(
 }
 
 /// Returns the work that counts, as the students who share it may see it.
-fn shared_work(scores: &Scores<'_>, counted: &BTreeMap<usize, usize>) -> Vec<Graded> {
+fn shared_work(
+    scores: &Scores<'_>,
+    counted: &BTreeMap<usize, usize>,
+    grades: &mut BTreeMap<usize, Grade>,
+) -> Vec<Graded> {
     let cohort = scores.cohort;
-    let mut readers = BTreeMap::<&String, Set>::new();
+    let mut readers = BTreeMap::<(&String, &Set), Set>::new();
     for (student, upload) in counted {
-        readers.entry(&cohort.uploads.all[*upload].name).or_default().insert(*student);
+        let work = (&cohort.uploads.all[*upload].name, &cohort.students.sharers[*upload]);
+        readers.entry(work).or_default().insert(*student);
     }
 
-    let mut all = Vec::new();
-    for readers in readers.into_values() {
+    let mut all = Vec::<Graded>::new();
+    let mut names = BTreeSet::new();
+    for ((name, _), readers) in readers {
         let first = *readers.first().expect("a submission is listed with a reader");
         let marks = readers
             .iter()
@@ -228,6 +234,14 @@ fn shared_work(scores: &Scores<'_>, counted: &BTreeMap<usize, usize>) -> Vec<Gra
         graded
             .comments
             .extend(marks.comment.iter().map(|at| cohort.marks.comment[*at].text.trim().to_owned()));
+
+        // After a team has split, the uploads of one submission may count for different students.
+        if !names.insert(name) {
+            graded.name = format!("{name}_{}", graded.upload);
+        }
+        for reader in &readers {
+            grades.entry(*reader).and_modify(|grade| grade.submission = Some(graded.name.clone()));
+        }
         all.push(graded);
     }
     all

@@ -15,6 +15,9 @@ use crate::grade::store::uploads::{Upload, Uploads};
 /// Positions in [`Students::all`], or in the list of uploads.
 pub(crate) type Set = BTreeSet<usize>;
 
+/// The beginning of the key of a student who has a row.
+pub(crate) const IN_ROSTER: &str = "row: ";
+
 /// A row of the roster, or the submitter of uploads that fit no row.
 #[derive(Debug, Default)]
 pub(crate) struct Student {
@@ -24,8 +27,8 @@ pub(crate) struct Student {
     pub(crate) row: Option<usize>,
     /// Whether only an earlier roster had the student.
     pub(crate) has_left: bool,
-    /// Whether `[[team]]` has taken the student out of the roster's team.
-    is_moved: bool,
+    /// The rest of the roster's team, if `[[team]]` has taken the student out of it.
+    left_behind: Option<Set>,
     /// The uploads that name the student, also discarded ones.
     pub(crate) own: Set,
     /// The uploads of the student's team, without discarded ones.
@@ -56,6 +59,8 @@ pub(crate) struct Students {
     pub(crate) sharers: Vec<Set>,
     /// By the name of the submission.
     pub(crate) unmatched: BTreeMap<String, Unmatched>,
+    /// The uploads of discarded downloads. No roster's time is about one of them.
+    pub(crate) void: Set,
     /// The uploads whose team is not the roster's.
     pub(crate) disputed: Set,
     /// The uploads that are named after a group that the roster does not know, and whether one of their uploaders has no team at all.
@@ -86,11 +91,14 @@ impl Students {
         let stated = students.stated_authors(roster, marks, errors);
         let mut strangers = BTreeMap::new();
         for (at, upload) in uploads.all.iter().enumerate() {
-            let (mut authors, identified_by) = match (stated.get(&upload.name), roster) {
-                (Some(authors), _) => (authors.clone(), "`[[team]]`".to_owned()),
-                (None, Some(roster)) => students.find(at, uploads, roster, discarded.contains(&at)),
-                (None, None) => (Set::new(), "its name in the download".to_owned()),
-            };
+            // Mailed work is its sender's, although it has the name of the submission that it corrects.
+            let is_senders = upload.mail.as_ref().is_some_and(|mail| mail.student != upload.name);
+            let (mut authors, identified_by) =
+                match (stated.get(&upload.name).filter(|_| !is_senders), roster) {
+                    (Some(authors), _) => (authors.clone(), "`[[team]]`".to_owned()),
+                    (None, Some(roster)) => students.find(at, uploads, roster, discarded.contains(&at)),
+                    (None, None) => (Set::new(), "its name in the download".to_owned()),
+                };
             if authors.is_empty() {
                 authors.insert(students.stranger(upload, &mut strangers));
             }
@@ -98,8 +106,26 @@ impl Students {
             students.identified_by.push(identified_by);
         }
 
+        students.guess_renamed_groups(uploads);
         students.share(&discarded);
         students
+    }
+
+    /// A group in Moodle keeps its number when it is renamed. That is only a guess, since a participant may have the number too.
+    fn guess_renamed_groups(&mut self, uploads: &Uploads) {
+        let number = |at: usize| uploads.all[at].origin.people.first()?.moodle;
+        let mut by_number = BTreeMap::<u64, Set>::new();
+        for (at, authors) in self.authors.iter().enumerate() {
+            let enrolled = authors.iter().filter(|author| self.all[**author].row.is_some());
+            number(at)
+                .into_iter()
+                .for_each(|number| by_number.entry(number).or_default().extend(enrolled.clone()));
+        }
+
+        for (name, unmatched) in &mut self.unmatched {
+            let numbers = self.by_submission[name].iter().filter_map(|at| number(*at));
+            unmatched.guesses.extend(numbers.flat_map(|number| &by_number[&number]));
+        }
     }
 
     fn add_rows(&mut self, roster: &Roster) {
@@ -117,7 +143,7 @@ impl Students {
                 } else {
                     name
                 },
-                key: format!("row: {}", roster.key(row)),
+                key: format!("{IN_ROSTER}{}", roster.key(row)),
                 row: Some(row),
                 has_left: row >= roster.table.first_former,
                 team: self.in_rows(&roster.index.with_teams(&[row].into())),
@@ -130,7 +156,7 @@ impl Students {
         rows.iter().map(|row| self.by_row[row]).collect()
     }
 
-    fn discarded(&self, uploads: &Uploads, marks: &Marks, errors: &mut Vec<String>) -> Set {
+    fn discarded(&mut self, uploads: &Uploads, marks: &Marks, errors: &mut Vec<String>) -> Set {
         let mut discarded = Set::new();
         for name in marks.discard.iter().flat_map(|mark| &mark.uploads) {
             let number = name.trim().strip_prefix("download ").and_then(|number| number.parse().ok());
@@ -139,7 +165,7 @@ impl Students {
                 (Some(at), _) => discarded.extend([at]),
                 (None, Ok(submission)) => discarded.extend(&self.by_submission[submission]),
                 _ if (0..uploads.all.len()).any(|at| is_in_download(&at)) => {
-                    discarded.extend((0..uploads.all.len()).filter(is_in_download));
+                    self.void.extend((0..uploads.all.len()).filter(is_in_download));
                 }
                 _ => errors.push(format!(
                     "`[[discard]]`: no upload, submission or download is called `{}`; students.csv lists the uploads",
@@ -147,7 +173,7 @@ impl Students {
                 )),
             }
         }
-        discarded
+        &discarded | &self.void
     }
 
     /// Returns the authors that `[[team]]` gives some submissions, and makes each such list a team in place of the roster's.
@@ -178,9 +204,9 @@ impl Students {
         }
 
         for (at, student) in self.all.iter_mut().enumerate() {
-            student.is_moved = teams.contains_key(&at);
             student.team.retain(|member| !teams.contains_key(member));
-            student.team = teams.get(&at).unwrap_or(&student.team).clone();
+            student.left_behind =
+                teams.get(&at).map(|team| std::mem::replace(&mut student.team, team.clone()));
         }
         stated
     }
@@ -220,9 +246,13 @@ impl Students {
                 }
             }
         }
-        // The upload of a team stays with the members that it has left.
-        if authors.iter().any(|author| !self.all[*author].is_moved) {
-            authors.retain(|author| !self.all[*author].is_moved);
+
+        // The upload of a team stays with those who remain in it.
+        let remaining =
+            |author: &usize| self.all[*author].left_behind.clone().unwrap_or_else(|| [*author].into());
+        let remaining = Set::from_iter(authors.iter().flat_map(remaining));
+        if !remaining.is_empty() {
+            authors = remaining;
         }
         if people.len() > 1 && authors.iter().any(|author| !self.all[*author].team.is_subset(&authors)) {
             self.disputed.insert(at);

@@ -31,7 +31,7 @@ pub(crate) fn observe(uploads: &Uploads, students: &Students, roster: &Roster, g
         BTreeMap::from_iter(uploads.dates.iter().map(|dated| ((&dated.upload, &dated.student), dated)));
     let latest = |among: &Set| {
         let among = among
-            .iter()
+            .difference(&students.void)
             .filter(|at| uploads.all[**at].mail.as_ref().is_none_or(|mail| mail.corrects.is_none()));
         among.copied().max_by_key(|at| {
             let origin = &uploads.all[*at].origin;
@@ -45,9 +45,21 @@ pub(crate) fn observe(uploads: &Uploads, students: &Students, roster: &Roster, g
         let of_team = || latest(&student.uploads).filter(|_| times != [Time::Blank]);
         let Some(at) = latest(&student.own).or_else(of_team).filter(|_| !times.is_empty()) else { continue };
 
-        let dated = Dated { upload: uploads.all[at].id.clone(), student: student.key.clone(), times };
-        if last.get(&(&dated.upload, &dated.student)) != Some(&&dated) {
-            new.push(dated);
+        // Moodle may have a copy of a group's upload for each member.
+        let same =
+            |at: usize| (uploads.all[at].hash(), uploads.all[at].origin.order(), &uploads.all[at].mail);
+        let is_copy = |other: &usize| {
+            *other != at && uploads.all[at].origin.commit.is_none() && same(*other) == same(at)
+        };
+        for at in student.own.iter().copied().filter(is_copy).chain([at]) {
+            let dated = Dated {
+                upload: uploads.all[at].id.clone(),
+                student: student.key.clone(),
+                times: times.clone(),
+            };
+            if last.get(&(&dated.upload, &dated.student)) != Some(&&dated) {
+                new.push(dated);
+            }
         }
     }
     new
@@ -125,7 +137,8 @@ fn in_rosters(uploads: &Uploads, students: &Students) -> Times {
         uploads
             .dates
             .iter()
-            .filter_map(|dated| Some((uploads.position(&dated.upload)?, dated, moment(&dated.times)))),
+            .filter_map(|dated| Some((uploads.position(&dated.upload)?, dated, moment(&dated.times))))
+            .filter(|(at, ..)| !students.void.contains(at)),
     );
 
     // A converted upload was read for the folder's first handout.
@@ -170,7 +183,8 @@ fn in_rosters(uploads: &Uploads, students: &Students) -> Times {
 
         outdated.extend((!is_sure).then_some(*at));
         let before = latest.insert(key, dated.times.clone());
-        if let Some(before) = before.filter(|before| *before != dated.times && fits_later_upload(*at, moment))
+        if let Some(before) = before
+            .filter(|before| !is_moodles(dated) && *before != dated.times && fits_later_upload(*at, moment))
         {
             latest.insert((*at, &dated.student, Some(moment)), as_alternatives(&before));
         }

@@ -62,8 +62,10 @@ pub(super) fn read(path: &Path) -> Result<DocumentMut> {
     let bytes = if path.symlink_metadata().is_ok() { std::fs::read(path)? } else { Vec::new() };
     let mut document: DocumentMut = as_released(&bytes).parse()?;
     for (_, item) in document.iter_mut() {
-        let tables = std::mem::take(item).into_array_of_tables().map(Item::ArrayOfTables);
-        *item = tables.or_else(|other| other.into_table().map(Item::Table)).unwrap_or_else(|other| other);
+        *item = match std::mem::take(item).into_array_of_tables() {
+            Ok(tables) => Item::ArrayOfTables(tables),
+            Err(other) => other.into_table().map_or_else(|other| other, Item::Table),
+        };
     }
     Ok(document)
 }
@@ -170,7 +172,7 @@ pub(super) fn respell(document: &mut DocumentMut, log: &Log, scales: &Scales) ->
         for table in tables(document, kind) {
             let old_keys: &[&str] =
                 if kind == "team" { &["members"] } else { &["submissions", "submission", "student"] };
-            old_keys.iter().for_each(|key| rename(table, key, "students", |names| list(names)));
+            old_keys.iter().for_each(|key| rename(table, key, "students", list));
         }
     }
     tables(document, "submitted")

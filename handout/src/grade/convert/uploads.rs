@@ -22,8 +22,11 @@ use crate::grade::store::results::Results;
 use crate::grade::store::uploads::{Dated, Mail, Upload, Uploads, Work};
 use crate::grade::store::{stored, work};
 
-/// The beginnings of the flags that `ties.json` raised about marks and times that were not those of their upload.
-const STALE: [&str; 2] = ["the upload has changed", "the roster shows a new upload"];
+/// The beginning of the flags that `ties.json` raised about marks and times that were older than their upload.
+const STALE: &str = "the upload has changed";
+
+/// The same for a newer time. It is raised anew if the upload's own time is known.
+const NEWER: &str = "the roster shows a new upload";
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -48,7 +51,7 @@ pub(super) struct Converted {
     pub(super) discarded: BTreeMap<usize, &'static str>,
     /// The uploads that a later download lacked.
     pub(super) withdrawn: BTreeSet<usize>,
-    /// The times that rosters and marks gave the earlier uploads.
+    /// The times that rosters and marks gave the uploads.
     times: Vec<(usize, Vec<Time>)>,
 }
 
@@ -86,16 +89,18 @@ pub(super) fn convert(
             .iter()
             .filter(|line| line.submission == graded.name)
             .flat_map(|line| line.flags.split("; "));
-        let stale = flags.filter(|flag| STALE.iter().any(|start| flag.starts_with(start)));
+        let times = ties.times.get(&json!([graded.name, graded.hash, graded.origin.order()]).to_string());
+        let stale =
+            flags.filter(|flag| flag.starts_with(STALE) || flag.starts_with(NEWER) && times.is_none());
         let stale = BTreeSet::from_iter(stale.map(str::to_owned));
 
-        let times = ties.times.get(&json!([graded.name, graded.hash, graded.origin.order()]).to_string());
         let known = converter.converted.uploads.all.len();
         for version in &record.versions {
             converter.add_version(version, &graded, times.map_or(&[], Vec::as_slice))?;
         }
         let at = converter.add(&graded, converter.folder(&graded.name), None)?;
         converter.converted.uploads.all[at].earlier_flags.extend(stale);
+        converter.converted.times.extend(times.map(|times| (at, times.clone())));
         converter.converted.latest.insert(graded.name, at);
         if record.is_withdrawn {
             converter.converted.withdrawn.extend(known..converter.converted.uploads.all.len());

@@ -10,6 +10,7 @@ use super::{Written, cluster};
 use crate::console::{count, listed, say};
 use crate::grade::compute::flags::Flag;
 use crate::grade::compute::grades::{Grade, LeftOut};
+use crate::grade::compute::students::IN_ROSTER;
 use crate::grade::folder::{FEEDBACK, Folder, GRADEBOOK, GROUP_FEEDBACK};
 use crate::grade::marks;
 use crate::grade::roster::Roster;
@@ -85,7 +86,7 @@ fn by_student(mut last: LastGrades, students: &[Grade]) -> LastGrades {
 fn changes(last: &LastGrades, now: &LastGrades) -> Vec<String> {
     let line = |key: &String| {
         let before = last.get(key).map_or("no grade".to_owned(), |one| one.grade.to_string());
-        let gone = if key.starts_with("row: ") {
+        let gone = if key.starts_with(IN_ROSTER) {
             "no grade, since the export lacks the student"
         } else {
             "no grade"

@@ -15,7 +15,8 @@ pub(super) fn assignment(heading: &str) -> Option<(&str, Option<f64>)> {
     if let Some(title) = heading.strip_suffix(" Points Grade") {
         return Some((title, None));
     }
-    match heading.strip_suffix(')')?.rsplit_once(" (")? {
+    let heading = heading.strip_suffix([')', '）'])?;
+    match heading.rsplit_once(" (").or_else(|| heading.rsplit_once('（'))? {
         (title, "Real") => title.split_once(": ").map(|(_, title)| (title, None)),
         (title, id) => id.parse::<u64>().ok().map(|_| (title, None)),
     }
@@ -39,7 +40,7 @@ pub(super) fn is_excused(cell: &str) -> bool {
 pub(super) fn find_again(table: &Table, heading: &str) -> Option<usize> {
     let id = |heading: &str| {
         assignment(heading)?;
-        heading.trim_end_matches(')').rsplit_once(['(', '|'])?.1.parse::<u64>().ok()
+        heading.trim_end_matches([')', '）']).rsplit_once(['(', '（', '|'])?.1.parse::<u64>().ok()
     };
     let title = |heading: &str| words(assignment(heading).map_or(heading, |(title, _)| title));
     let only = |fits: &dyn Fn(&str) -> bool| {

@@ -8,11 +8,11 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::{Deserialize, Serialize};
 
-use super::Roster;
 use super::added::Added;
 use super::column::{self, Column};
 use super::history::History;
-use super::table::Table;
+use super::table::{Table, number};
+use super::{Roster, maximum_cell};
 use crate::grade::folder::Folder;
 use crate::grade::store::stored;
 
@@ -76,7 +76,13 @@ impl Roster {
                 kept = Some(updated(kept.take(), text_of(path)?)?);
             }
             let mut roster = kept.map(|kept| Self::new(kept, named)).transpose()?;
-            roster.iter_mut().for_each(Self::note_platform_grades);
+            if let Some(roster) = &mut roster {
+                let maximum = maximum_cell(&roster.table, roster.column).filter(|_| export.is_some());
+                if let Some(cell) = maximum.filter(|cell| number(cell).is_none()) {
+                    bail!("its maximum `{cell:.40}` is not a number");
+                }
+                roster.note_platform_grades();
+            }
             anyhow::Ok(roster)
         };
         read().with_context(|| {
@@ -84,6 +90,10 @@ impl Roster {
                 format!("cannot use `{}`", path.display())
             })
         })
+    }
+
+    pub(crate) fn is_in(folder: &Folder) -> bool {
+        folder.stored(FILE).exists()
     }
 
     pub(crate) fn write(&self, folder: &Folder) -> Result<()> {

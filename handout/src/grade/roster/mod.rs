@@ -39,16 +39,17 @@ pub(crate) struct Roster {
     question: Option<String>,
 }
 
-/// Returns the maximum that a table states for a column.
+/// Returns the cell that states the maximum of a column.
+fn maximum_cell(table: &Table, column: usize) -> Option<&str> {
+    match (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
+        Some(row) => Some(&*table.rows[row][column]).filter(|cell| !column::is_blank(cell)),
+        None => table.enrolled().find_map(|row| table.cells(row, Role::Maximum).next()),
+    }
+}
+
 fn stated_maximum(table: &Table, column: usize) -> Option<f64> {
-    let stated = match (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
-        Some(row) => number(&table.rows[row][column]),
-        None => {
-            let cell = table.enrolled().find_map(|row| table.cells(row, Role::Maximum).next());
-            cell.and_then(number).or_else(|| column::assignment(&table.header[column])?.1)
-        }
-    };
-    stated.filter(|most| *most > 0.0)
+    let stated = maximum_cell(table, column).and_then(number);
+    stated.or_else(|| column::assignment(&table.header[column])?.1).filter(|most| *most > 0.0)
 }
 
 impl Roster {

@@ -93,7 +93,12 @@ pub(crate) fn numbers(text: &str) -> Vec<&str> {
 
 /// Reads a number with a decimal point or comma.
 pub(crate) fn number(cell: &str) -> Option<f64> {
-    cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
+    String::from_iter(cell.nfkc())
+        .trim()
+        .replace(',', ".")
+        .parse()
+        .ok()
+        .filter(|number: &f64| number.is_finite())
 }
 
 /// Returns whether a cell is a label such as `Total:`, `Class average` or `Total (31 students)`.

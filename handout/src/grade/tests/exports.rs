@@ -67,6 +67,7 @@ fn an_unusable_export_is_refused_with_advice() {
         ("ada@gmail.com,7\n", "no header row"),
         ("id\n", "no student"),
         ("name,id\nLee, Kim,7\n", "more cells"),
+        ("login,max points\na,n/a", "its maximum `n/a` is not a number"),
         ("PK\u{3}\u{4}", "save it as CSV"),
         (
             &format!("{CANVAS},Quiz (7),Lab (8)\nA,1,a,X,,"),

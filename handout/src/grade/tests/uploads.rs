@@ -1,5 +1,6 @@
 //! Uploads are only added, and results are cached.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::sync::Arc;
 
@@ -150,6 +151,10 @@ fn a_stated_team_replaces_that_of_the_roster() {
     out.grade(&[("a.zip", 30), ("Blue.zip", 40)]).gives("30 30 40 40", "");
     out.mark("[[team]]\nsubmission = 'a'\nstudents = ['a', 'b', 'c']").gives("30 30 30 40", "");
 
+    // The upload of one who moves stays with the team.
+    out.marks.clear();
+    out.mark("[[team]]\nsubmission = 'Blue'\nstudents = ['a', 'c', 'd']").gives("40 30 40 40", "");
+
     out.marks.clear();
     out.mark("[[team]]\nsubmission = 'a'\nstudents = ['a']").gives("30 0? 40 40", "no submission");
 }
@@ -262,4 +267,61 @@ fn a_download_that_broke_off_adds_nothing() {
     out.grade(&[("a.zip", 40)]).write("half.zip", &whole[..whole.len() / 2]);
     assert!(out.try_run(&["half.zip"]).unwrap_err().contains("cannot unpack"));
     out.run(&[]).gives("40", "");
+}
+
+/// Returns Moodle's worksheet for a group of two.
+fn group_worksheet(group: &str, day: u8) -> String {
+    let sheet = worksheet("A", day);
+    let (header, row) = sheet.split_once('\n').unwrap();
+    format!("{header},Group\n{row},{group}\n{},{group}", row.replace("Participant 1,A", "Participant 2,B"))
+}
+
+#[test]
+fn each_members_copy_of_a_groups_upload_has_its_time() {
+    let copies = [("Red-A_1_assignsubmission_file/a.zip", 40), ("Red-B_2_assignsubmission_file/a.zip", 40)];
+    Folder::new(group_worksheet("Red", 12), LATE).grade(&copies).gives("32 32", "");
+}
+
+#[test]
+fn the_earlier_upload_of_a_renamed_group_holds_back_its_members() {
+    let mut out = Folder::new(group_worksheet("Red", 9), LATE);
+    out.grade(&[("Red_7_assignsubmission_file/a.zip", 30)]).roster = group_worksheet("Crabs", 12);
+    out.grade(&[("Crabs_7_assignsubmission_file/a.zip", 20)]).imports("");
+    out.mark("[[team]]\nsubmission = 'Red_7'\nstudents = ['Crabs']").gives("30 30", "");
+}
+
+#[test]
+fn deleting_the_roster_takes_back_the_export_of_another_assignment() {
+    let mut out = Folder::new(worksheet("A", 12), LATE);
+    out.grade(&[(IN_MOODLE, 40)]).export(worksheet("A", 9)).gives("40?", "its times contradict each other");
+
+    fs::remove_file(out.path("g/store/roster.json")).unwrap();
+    out.roster = worksheet("A", 12);
+    out.grade(&[(IN_MOODLE, 40)]).gives("32", "");
+}
+
+#[test]
+fn mailed_work_and_its_feedback_go_with_a_sender_who_leaves_the_team() {
+    let comment = "[[comment]]\nstudents = ['b']\ntext = 'Only for B.'";
+    for (teams, mark) in
+        [(["Red", "Green"], ""), (["Red"; 2], "[[team]]\nsubmission = 'a_1'\nstudents = ['a']")]
+    {
+        let mut out = Folder::new(canvas(["Red"; 2]), comment);
+        out.grade(&[("a_1_5_a.zip", 20)]).write("g/mailed/b/work.zip", work(40));
+        out.mark("").gives("40 40", "").mark(mark).export(canvas(teams)).gives("20 40", "");
+
+        let feedback = |row: &BTreeMap<String, String>| {
+            out.read(&format!("submissions/{}/feedback.txt", row["submission"]))
+        };
+        let [a, b] = [0, 1].map(|at| feedback(&out.table("students.csv")[at]));
+        assert!(a.contains("20 of 40") && !a.contains("Only for B."), "{a}");
+        assert!(b.contains("40 of 40") && b.contains("Only for B."), "{b}");
+    }
+}
+
+#[test]
+fn a_discarded_download_takes_no_time_from_the_roster() {
+    let mut out = Folder::new("login,days late\na,", LATE);
+    out.grade(&[("a.zip", 40)]).grade(&[("a.zip", 10)]).mark("[[discard]]\nuploads = ['download 2']");
+    out.export("login,days late\na,2").gives("32", "");
 }
