@@ -18,8 +18,8 @@ fn print(mut stream: impl Write, text: &str) {
     let _closed = writeln!(stream, "{}", portable::printable(text));
 }
 
+// Only this macro's output is captured, and shown if a test fails.
 #[cfg(test)]
-#[expect(clippy::print_stdout, reason = "only this macro's output is captured, and shown if a test fails")]
 fn print(_: impl Write, text: &str) {
     println!("{}", portable::printable(text));
 }
