@@ -251,7 +251,8 @@ impl Students {
         let remaining =
             |author: &usize| self.all[*author].left_behind.clone().unwrap_or_else(|| [*author].into());
         let remaining = Set::from_iter(authors.iter().flat_map(remaining));
-        if !remaining.is_empty() {
+        if remaining.iter().any(|member| !self.all[*member].has_left) {
+            self.disputed.extend(remaining.is_disjoint(&authors).then_some(at));
             authors = remaining;
         }
         if people.len() > 1 && authors.iter().any(|author| !self.all[*author].team.is_subset(&authors)) {

@@ -153,10 +153,18 @@ fn a_stated_team_replaces_that_of_the_roster() {
 
     // The upload of one who moves stays with the team.
     out.marks.clear();
-    out.mark("[[team]]\nsubmission = 'Blue'\nstudents = ['a', 'c', 'd']").gives("40 30 40 40", "");
+    out.mark("[[team]]\nsubmission = 'Blue'\nstudents = ['a', 'c', 'd']")
+        .gives("40 30? 40 40", "the teams disagree");
 
     out.marks.clear();
     out.mark("[[team]]\nsubmission = 'a'\nstudents = ['a']").gives("30 0? 40 40", "no submission");
+}
+
+#[test]
+fn a_student_whose_teammate_has_dropped_keeps_later_uploads() {
+    let mut out = Folder::new(canvas(["Red"; 2]), "[[team]]\nsubmission = 'a_1'\nstudents = ['b']");
+    out.grade(&[("a_1_5_a.zip", 20)]).roster = format!("{CANVAS},team\nB,2,b,X,Red");
+    out.grade(&[("b_2_6_a.zip", 40)]).gives("40", "");
 }
 
 #[test]
