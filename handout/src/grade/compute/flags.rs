@@ -37,7 +37,7 @@ pub(super) struct Flags<'a> {
     reviewed: BTreeSet<&'a str>,
     /// By the key of the subject, and the text.
     open: BTreeMap<(String, String), Flag>,
-    /// Whether an upload of nobody's may be that of any student without one.
+    /// Whether an unmatched upload may belong to any student without a submission.
     has_unmatched: bool,
 }
 
@@ -138,7 +138,7 @@ impl<'a> Flags<'a> {
         }
     }
 
-    /// Flags all who are late, if nobody in a class is on time.
+    /// Flags the whole class if every student is late.
     pub(super) fn check_deadline(&mut self, counted: &BTreeMap<usize, usize>) {
         let cohort = self.scores.cohort;
         let are_all_late =

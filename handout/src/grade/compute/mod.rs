@@ -3,7 +3,7 @@
 //! | Step | Module |
 //! |---|---|
 //! | whose each upload is | `students` |
-//! | whom each mark names | `personal` |
+//! | which students each mark names | `personal` |
 //! | how late each upload is | `times` |
 //! | which uploads may count | `candidates` |
 //! | the best of those, after penalties and marks | `score` |

@@ -37,7 +37,7 @@ pub(crate) struct Student {
     pub(crate) team: Set,
 }
 
-/// An author whom the roster lacks, or has several times.
+/// An author who matches no row of the roster, or several.
 #[derive(Debug)]
 pub(crate) struct Unmatched {
     pub(crate) text: String,
@@ -186,7 +186,7 @@ impl Students {
         let mut stated = BTreeMap::<String, Set>::new();
         let mut teams = BTreeMap::<usize, Set>::new();
         for mark in &marks.team {
-            // Without a roster there are no students to give it to, so it waits for one.
+            // The table names students, so it applies only once the folder has a roster.
             let Some(roster) = roster else { break };
             let mut members = Set::new();
             for name in &mark.students {

@@ -51,7 +51,7 @@ pub(super) struct Replace {
     pub(super) upload: Option<String>,
 }
 
-/// What is left to do once the students are known.
+/// The reviews that can be converted only once the students are known.
 pub(super) struct Pending {
     /// The names in `[[reviewed]]` and `[[zero_if_absent]]`.
     reviewed: Vec<String>,
