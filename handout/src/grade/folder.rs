@@ -99,7 +99,7 @@ impl Folder {
         ["store", "results", "submissions"].into_iter().try_for_each(|name| make_closed(&self.join(name)))
     }
 
-    /// Deletes the files for the platform, so that nobody imports outdated ones. Only a run that ends writes them again.
+    /// Deletes the files for the platform, so that outdated ones cannot be imported. Only a run that ends writes them again.
     pub(crate) fn withdraw_grades(&self) -> Result<()> {
         REPORTS[..3].iter().try_for_each(|name| files::discard(&self.join(name)))
     }

@@ -1,5 +1,7 @@
 //! Adds to the uploads of a class: those of the downloads, the times in the roster, the commits that may count, and mailed work.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result};
 
 use crate::console::{count, listed, note};
@@ -11,7 +13,7 @@ use crate::grade::intake::origin::{Origin, Platform};
 use crate::grade::intake::{Course, Found, Intake, read_commit};
 use crate::grade::marks::Marks;
 use crate::grade::roster::Roster;
-use crate::grade::store::uploads::{self, Mail, Upload, Uploads, Work};
+use crate::grade::store::uploads::{self, Download, Mail, Upload, Uploads, Work};
 use crate::grade::store::work;
 use crate::grade::testing::NO_EXAM;
 use crate::parallel;
@@ -32,13 +34,8 @@ impl Receiver<'_> {
             .map(|course| self.add_downloads(uploads, intake, course))
             .transpose()?
             .unwrap_or_default();
-        let students = self.cohort(uploads)?.students;
-        let void = listed(given.intersection(&students.void).map(|at| &uploads.all[*at].name));
-        if !void.is_empty() {
-            note(format!("warning: these came with a discarded download, and still do not count: {void}"));
-        }
         if let Some(roster) = self.roster {
-            let dates = times::observe(uploads, &students, roster, &given);
+            let dates = times::observe(uploads, &self.cohort(uploads)?.students, roster, &given);
             uploads.dates.extend(dates);
         }
         uploads.write(self.folder)?;
@@ -60,7 +57,9 @@ impl Receiver<'_> {
     /// Returns the positions of the downloads' uploads.
     fn add_downloads(&self, uploads: &mut Uploads, intake: Intake, course: &Course) -> Result<Set> {
         uploads.handouts.insert(course.handout.edition.grading_hash.clone());
-        uploads.strays.extend(intake.strays);
+        if intake.submissions.is_empty() {
+            return Ok(Set::new());
+        }
 
         let read = parallel::with_progress("reading submissions", intake.submissions, |submission| {
             let keep = |Found { origin, content }| {
@@ -70,23 +69,19 @@ impl Receiver<'_> {
             submission.versions(course).into_iter().map(keep).collect::<Result<Vec<_>>>()
         })?;
         let known = uploads.all.len();
-        let download = uploads.all.iter().map(|upload| upload.download).max().unwrap_or(0) + 1;
         let mut given = Set::new();
         for versions in read {
-            given.extend(versions?.into_iter().map(|upload| uploads.add(Upload { download, ..upload })));
+            given.extend(versions?.into_iter().map(|upload| uploads.add(upload)));
         }
 
         let platforms = intake.platforms.iter().map(|(platform, entries)| match platform {
             Platform::Plain => format!("plain names ({entries})"),
             _ => format!("{platform:?} ({entries})"),
         });
-        let new = match uploads.all.len() - known {
-            0 => "no new upload".to_owned(),
-            new => format!("download {download} has {}", count(new, "new upload")),
-        };
-        if !given.is_empty() {
-            note(format!("platform: {}; {new}", listed(platforms)));
-        }
+        let new = count(uploads.all.len() - known, "new upload");
+        let number =
+            uploads.number(Download { uploads: given.clone(), strays: BTreeSet::from_iter(intake.strays) });
+        note(format!("platform: {}; download {number} has {new}", listed(platforms)));
         Ok(given)
     }
 

@@ -12,7 +12,7 @@ use crate::grade::folder::Folder;
 use crate::grade::run::exam::Exam;
 use crate::grade::run::{self, Prepare, Setup, Task};
 use crate::grade::settings::Settings;
-use crate::grade::store::grades::{Grading, SCHEMA};
+use crate::grade::store::grades::{CONVERTED, Grading, SCHEMA};
 use crate::grade::store::results::Results;
 use crate::grade::store::shard::Shard;
 use crate::grade::store::{stored, work};
@@ -146,7 +146,11 @@ fn grading(last: Option<Grading>, exam: Option<&Exam>, settings: &Settings) -> R
     let is_same = grading.grading_hash == edition.grading_hash && grading.hidden == exam.hidden_hash();
     let mut suite_hashes = BTreeMap::new();
     for suite in &exam.suites {
-        let known = grading.suite_hashes.get(&suite.name).filter(|_| is_same).cloned();
+        let known = grading
+            .suite_hashes
+            .get(&suite.name)
+            .filter(|hash| is_same && hash.starts_with(CONVERTED))
+            .cloned();
         suite_hashes.insert(suite.name.clone(), known.map_or_else(|| exam.suite_hash(suite), Ok)?);
     }
     grading.suites.retain(|suite, _| suite_hashes.get(suite) == grading.suite_hashes.get(suite));

@@ -38,7 +38,14 @@ impl Cohort<'_> {
     }
 
     pub(super) fn candidates(&self, student: &Student, bound: Bound) -> Set {
+        // Mailed work stands in for the upload that it corrects, so discarding that one revives none of the earlier ones.
+        let corrected =
+            |at: &usize| self.uploads.position(self.uploads.all[*at].mail.as_ref()?.corrects.as_ref()?);
+        let corrected = student.uploads.iter().filter_map(corrected);
         let mut open = student.uploads.clone();
+        open.extend(
+            corrected.filter(|at| student.own.contains(at) && !self.students.discards.void.contains(at)),
+        );
         if open.iter().any(|at| self.days(*at, bound) != CLOSED) {
             open.retain(|at| self.days(*at, bound) != CLOSED);
         }
@@ -47,7 +54,7 @@ impl Cohort<'_> {
             open.iter().partition(|at| self.uploads.all[**at].origin.commit.is_some());
         let mut candidates = self.last_commits(&commits, bound);
         candidates.extend(self.last_and_late(&others, bound));
-        candidates
+        &candidates & &student.uploads
     }
 
     /// Leaves out each commit that has a child with the same penalty.

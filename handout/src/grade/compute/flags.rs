@@ -52,7 +52,7 @@ impl<'a> Flags<'a> {
             has_unmatched: false,
         };
 
-        for stray in &cohort.uploads.strays {
+        for stray in &cohort.students.discards.strays {
             let mut students = cohort
                 .roster
                 .map(|roster| cohort.students.in_rows(&roster.index.suggest(stray)))

@@ -2,6 +2,8 @@
 //!
 //! | Step | Module |
 //! |---|---|
+//! | the names of the uploads | `origins`, `submissions` |
+//! | which uploads are discarded | `discards` |
 //! | whose each upload is | `students` |
 //! | which students each mark names | `personal` |
 //! | how late each upload is | `times` |
@@ -11,11 +13,14 @@
 //! | all of that for the class | `grades` |
 
 pub(super) mod candidates;
+mod discards;
 pub(super) mod flags;
 pub(super) mod grades;
+mod origins;
 mod personal;
 pub(super) mod score;
 pub(super) mod students;
+mod submissions;
 pub(super) mod times;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Context, Result, ensure};
-use unicode_normalization::UnicodeNormalization;
+use anyhow::{Result, ensure};
 
+use super::discards::Discards;
+use super::origins;
+use super::submissions::Submissions;
 use crate::console::listed;
 use crate::grade::intake::origin::{Origin, Person};
 use crate::grade::marks::Marks;
@@ -59,16 +61,13 @@ pub(crate) struct Students {
     pub(crate) sharers: Vec<Set>,
     /// By the name of the submission.
     pub(crate) unmatched: BTreeMap<String, Unmatched>,
-    /// The uploads of discarded downloads. No roster's time is about one of them.
-    pub(crate) void: Set,
+    pub(crate) discards: Discards,
     /// The uploads whose team is not the roster's.
     pub(crate) disputed: Set,
     /// The uploads that are named after a group that the roster does not know, and whether one of their uploaders has no team at all.
     pub(crate) of_unknown_groups: Set,
     pub(crate) has_unknown_groups: bool,
-    /// The submissions that each name in a download stands for.
-    aliases: BTreeMap<String, BTreeSet<String>>,
-    by_submission: BTreeMap<String, Set>,
+    submissions: Submissions,
 }
 
 impl Students {
@@ -78,16 +77,12 @@ impl Students {
         marks: &Marks,
         errors: &mut Vec<String>,
     ) -> Self {
-        let mut students = Self { origins: origins(uploads, roster), ..Self::default() };
+        let origins = origins::all(uploads, roster);
+        let submissions = Submissions::of(uploads, &origins);
+        let discards = Discards::of(uploads, &submissions, marks, errors);
+        let mut students = Self { origins, submissions, discards, ..Self::default() };
         roster.into_iter().for_each(|roster| students.add_rows(roster));
-        for (at, upload) in uploads.all.iter().enumerate() {
-            students.by_submission.entry(upload.name.clone()).or_default().insert(at);
-            for alias in students.origins[at].aliases() {
-                students.aliases.entry(alias.nfc().collect()).or_default().insert(upload.name.clone());
-            }
-        }
 
-        let discarded = students.discarded(uploads, marks, errors);
         let stated = students.stated_authors(roster, marks, errors);
         let mut strangers = BTreeMap::new();
         for (at, upload) in uploads.all.iter().enumerate() {
@@ -96,7 +91,7 @@ impl Students {
             let (mut authors, identified_by) =
                 match (stated.get(&upload.name).filter(|_| !is_senders), roster) {
                     (Some(authors), _) => (authors.clone(), "`[[team]]`".to_owned()),
-                    (None, Some(roster)) => students.find(at, uploads, roster, discarded.contains(&at)),
+                    (None, Some(roster)) => students.find(at, uploads, roster),
                     (None, None) => (Set::new(), "its name in the download".to_owned()),
                 };
             if authors.is_empty() {
@@ -107,7 +102,7 @@ impl Students {
         }
 
         students.guess_renamed_groups(uploads);
-        students.share(&discarded);
+        students.share();
         students
     }
 
@@ -123,7 +118,7 @@ impl Students {
         }
 
         for (name, unmatched) in &mut self.unmatched {
-            let numbers = self.by_submission[name].iter().filter_map(|at| number(*at));
+            let numbers = self.submissions.uploads[name].iter().filter_map(|at| number(*at));
             unmatched.guesses.extend(numbers.flat_map(|number| &by_number[&number]));
         }
     }
@@ -156,26 +151,6 @@ impl Students {
         rows.iter().map(|row| self.by_row[row]).collect()
     }
 
-    fn discarded(&mut self, uploads: &Uploads, marks: &Marks, errors: &mut Vec<String>) -> Set {
-        let mut discarded = Set::new();
-        for name in marks.discard.iter().flat_map(|mark| &mark.uploads) {
-            let number = name.trim().strip_prefix("download ").and_then(|number| number.parse().ok());
-            let is_in_download = |at: &usize| number == Some(uploads.all[*at].download);
-            match (uploads.position(name.trim()), self.submission(name)) {
-                (Some(at), _) => discarded.extend([at]),
-                (None, Ok(submission)) => discarded.extend(&self.by_submission[submission]),
-                _ if (0..uploads.all.len()).any(|at| is_in_download(&at)) => {
-                    self.void.extend((0..uploads.all.len()).filter(is_in_download));
-                }
-                _ => errors.push(format!(
-                    "`[[discard]]`: no upload, submission or download is called `{}`; students.csv lists the uploads",
-                    &**name
-                )),
-            }
-        }
-        &discarded | &self.void
-    }
-
     /// Returns the authors that `[[team]]` gives some submissions, and makes each such list a team in place of the roster's.
     fn stated_authors(
         &mut self,
@@ -197,7 +172,7 @@ impl Students {
             }
 
             members.iter().for_each(|member| teams.entry(*member).or_default().extend(&members));
-            match self.submission(&mark.submission) {
+            match self.submissions.one(&mark.submission) {
                 Ok(submission) => stated.entry(submission.clone()).or_default().extend(members),
                 Err(error) => errors.push(format!("`[[team]]`: {error}")),
             }
@@ -212,7 +187,7 @@ impl Students {
     }
 
     /// Finds the authors of an upload in the roster, and notes those who are not there.
-    fn find(&mut self, at: usize, uploads: &Uploads, roster: &Roster, is_discarded: bool) -> (Set, String) {
+    fn find(&mut self, at: usize, uploads: &Uploads, roster: &Roster) -> (Set, String) {
         let Upload { name, mail, .. } = &uploads.all[at];
         if let Some(mail) = mail {
             let corrected =
@@ -238,7 +213,7 @@ impl Students {
                     authors.extend(self.in_rows(&hit.rows));
                     sources.push(hit.source);
                 }
-                _ if is_discarded => {}
+                _ if self.discards.uploads.contains(&at) => {}
                 hit => {
                     let what = person.filter(|_| people.len() > 1).map_or(name, |person| &person.name);
                     let unmatched = self.unmatched(what, person, hit, roster);
@@ -319,11 +294,11 @@ impl Students {
         at
     }
 
-    fn share(&mut self, discarded: &Set) {
+    fn share(&mut self) {
         for (at, authors) in self.authors.iter().enumerate() {
             let sharers = Set::from_iter(authors.iter().flat_map(|author| &self.all[*author].team).copied());
             authors.iter().for_each(|author| self.all[*author].own.extend([at]));
-            if !discarded.contains(&at) {
+            if !self.discards.uploads.contains(&at) {
                 sharers.iter().for_each(|sharer| self.all[*sharer].uploads.extend([at]));
             }
             self.sharers.push(sharers);
@@ -336,9 +311,11 @@ impl Students {
             return named;
         }
         let of = |submission: &String| {
-            Set::from_iter(self.by_submission[submission].iter().flat_map(|at| &self.authors[*at]).copied())
+            Set::from_iter(
+                self.submissions.uploads[submission].iter().flat_map(|at| &self.authors[*at]).copied(),
+            )
         };
-        let mut meanings = BTreeSet::from_iter(self.submissions(name).into_iter().map(of));
+        let mut meanings = BTreeSet::from_iter(self.submissions.called(name).into_iter().map(of));
         ensure!(meanings.len() < 2, "`{name}` fits several submissions");
         meanings.pop_first().ok_or_else(|| unknown(name))
     }
@@ -348,58 +325,8 @@ impl Students {
         let several = || anyhow::anyhow!("`{name}` fits several students; write an ID or a login");
         Some((hit.is_team || hit.rows.len() == 1).then(|| self.in_rows(&hit.rows)).ok_or_else(several))
     }
-
-    fn submissions(&self, name: &str) -> Vec<&String> {
-        let name: String = name.trim().nfc().collect();
-        match self.by_submission.get_key_value(&name) {
-            Some((exact, _)) => vec![exact],
-            None => self.aliases.get(&name).into_iter().flatten().collect(),
-        }
-    }
-
-    /// Returns the one submission that a name means.
-    pub(crate) fn submission(&self, name: &str) -> Result<&String> {
-        let mut found = self.submissions(name);
-        ensure!(found.len() < 2, "`{name}` fits several submissions");
-        found.pop().with_context(|| format!("no submission is called `{name}`"))
-    }
 }
 
 fn unknown(name: &str) -> anyhow::Error {
     anyhow::anyhow!("no student is called `{name}`")
-}
-
-/// Returns the origins with what only the roster and the other uploads tell about their names.
-fn origins(uploads: &Uploads, roster: Option<&Roster>) -> Vec<Origin> {
-    // In Moodle, the number of a group may be that of a participant too.
-    let participant = |person: &Person| {
-        person.moodle.filter(|_| roster.is_none_or(|roster| !roster.people().is_team(person)))
-    };
-    let mut names_in_moodle = BTreeMap::<u64, BTreeSet<&String>>::new();
-    let mut owners_of_clones = BTreeMap::new();
-    for Upload { name, origin, .. } in &uploads.all {
-        for person in &origin.people {
-            participant(person)
-                .into_iter()
-                .for_each(|number| names_in_moodle.entry(number).or_default().extend(person.names()));
-            owners_of_clones.extend(origin.commit.as_ref().map(|_| (name, &origin.people)));
-        }
-    }
-
-    let complete = |upload: &Upload| {
-        let mut origin = upload.origin.clone();
-        // The login in a clone's name shows only beside those of the class.
-        if let Some(people) = owners_of_clones.get(&upload.name).filter(|_| origin.people.is_empty()) {
-            origin.people.clone_from(people);
-        }
-        for person in &mut origin.people {
-            let names = participant(person).into_iter().flat_map(|number| &names_in_moodle[&number]);
-            person
-                .former_names
-                .extend(names.filter(|name| ***name != person.name).map(|name| (*name).clone()));
-        }
-        roster.into_iter().for_each(|roster| roster.people().choose_reading(&mut origin));
-        origin
-    };
-    uploads.all.iter().map(complete).collect()
 }

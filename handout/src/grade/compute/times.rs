@@ -31,7 +31,7 @@ pub(crate) fn observe(uploads: &Uploads, students: &Students, roster: &Roster, g
         BTreeMap::from_iter(uploads.dates.iter().map(|dated| ((&dated.upload, &dated.student), dated)));
     let latest = |among: &Set| {
         let among = among
-            .difference(&students.void)
+            .difference(&students.discards.void)
             .filter(|at| uploads.all[**at].mail.as_ref().is_none_or(|mail| mail.corrects.is_none()));
         among.copied().max_by_key(|at| {
             let origin = &uploads.all[*at].origin;
@@ -138,7 +138,7 @@ fn in_rosters(uploads: &Uploads, students: &Students) -> Times {
             .dates
             .iter()
             .filter_map(|dated| Some((uploads.position(&dated.upload)?, dated, moment(&dated.times))))
-            .filter(|(at, ..)| !students.void.contains(at)),
+            .filter(|(at, ..)| !students.discards.void.contains(at)),
     );
 
     // A converted upload was read for the folder's first handout.

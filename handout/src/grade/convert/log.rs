@@ -11,7 +11,7 @@ use super::SCHEMA;
 use crate::grade::intake::origin::Origin;
 use crate::grade::marks::late::Time;
 use crate::grade::settings::Settings;
-use crate::grade::store::grades::{Graded, Grading, SuiteGrade};
+use crate::grade::store::grades::{CONVERTED, Graded, Grading, SuiteGrade};
 use crate::results::without_marks;
 
 pub(super) const FILE: &str = "log.jsonl";
@@ -180,7 +180,11 @@ impl Log {
     /// Returns the tests. The handout may be gone, so a suite's hash stands for all of it.
     pub(super) fn grading(&self, settings: &Settings) -> Grading {
         let grading = self.header.grading.clone();
-        let suite_hashes = grading.suites.keys().map(|suite| (suite.clone(), self.fingerprint())).collect();
+        let suite_hashes = grading
+            .suites
+            .keys()
+            .map(|suite| (suite.clone(), format!("{CONVERTED}{}", self.fingerprint())))
+            .collect();
         Grading {
             conditions: Some(settings.conditions()),
             suite_hashes,

@@ -5,7 +5,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use encoding_rs::{UTF_16BE, UTF_16LE, WINDOWS_1252};
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, Value, value};
 
@@ -18,7 +19,7 @@ use crate::grade::compute::Cohort;
 use crate::grade::compute::grades::Grades;
 use crate::grade::compute::students::{Set, Students};
 use crate::grade::intake::dates::Written;
-use crate::grade::marks::late::FIXED_ZONES;
+use crate::grade::marks::late::{FIXED_ZONES, TERM};
 use crate::grade::marks::typed::Typed;
 use crate::grade::roster::Roster;
 use crate::grade::store::grades::{CARRIED, total};
@@ -217,24 +218,21 @@ fn respell_times(document: &mut DocumentMut, deadline: Option<&str>) -> Result<(
     let Some(late) = document.get_mut("late").and_then(Item::as_table_mut) else { return Ok(()) };
     without_abbreviation(late, "due");
 
-    // A zone with a fixed offset keeps that offset, under a name that says so.
     let written = ["due", "until"].iter().find_map(|key| Written::parse(texts(late, key).first()?).ok());
-    let offset = match texts(late, "zone").pop() {
+    let zone = match texts(late, "zone").pop() {
         Some(zone) if FIXED_ZONES.iter().any(|fixed| fixed.eq_ignore_ascii_case(zone.trim())) => {
-            Some(TimeZone::get(zone.trim())?.to_offset(jiff::Timestamp::now()))
+            let now = Timestamp::now();
+            zone_with(TimeZone::get(zone.trim())?.to_offset(now), now, SignedDuration::ZERO)
         }
         Some(_) => None,
-        None => written.as_ref().and_then(|written| written.zone.as_ref()?.to_fixed_offset().ok()),
+        None => written.and_then(|written| {
+            let offset = written.zone.as_ref()?.to_fixed_offset().ok()?;
+            zone_with(offset, written.range(&TimeZone::UTC).ok()?[0], TERM)
+        }),
     };
-    if let Some(offset) = offset {
-        let at =
-            written.and_then(|written| written.range(&TimeZone::fixed(offset)).ok()).unwrap_or_default()[0];
-        let database = jiff::tz::db();
-        let mut names = Vec::from_iter(database.available().map(|name| name.to_string()));
-        names.sort_by_key(|name| !name.starts_with("Etc/"));
-        let name =
-            names.into_iter().find(|name| database.get(name).is_ok_and(|zone| zone.to_offset(at) == offset));
-        late["zone"] = value(name.unwrap_or_default());
+    if let Some(zone) = zone {
+        late["zone"] =
+            value(Value::from(zone).decorated(" ", " # chosen to keep the late days; name your own"));
     }
 
     // `--deadline` before `due` was flagged, and left out all later commits.
@@ -249,6 +247,20 @@ fn respell_times(document: &mut DocumentMut, deadline: Option<&str>) -> Result<(
     Ok(())
 }
 
+/// Returns the name of a zone that has this offset at an instant. The releases gave the least penalty among all such zones, so one
+/// whose clocks go back `within` some time comes first, and then one whose clocks never change.
+fn zone_with(offset: Offset, at: Timestamp, within: SignedDuration) -> Option<String> {
+    let database = jiff::tz::db();
+    let rank = |name: String| {
+        let zone = database.get(&name).ok().filter(|zone| zone.to_offset(at) == offset)?;
+        let change = zone.following(at).next().filter(|change| change.offset() < offset);
+        let goes_back =
+            change.map(|change| change.timestamp()).filter(|when| when.duration_since(at) < within);
+        Some((goes_back.unwrap_or(Timestamp::MAX), !name.starts_with("Etc/"), name))
+    };
+    database.available().filter_map(|name| rank(name.to_string())).min().map(|(.., name)| name)
+}
+
 fn without_abbreviation(table: &mut Table, key: &str) {
     let Some((time, word)) =
         table.get(key).and_then(Item::as_str).and_then(|text| text.trim().rsplit_once(' '))
@@ -261,7 +273,7 @@ fn without_abbreviation(table: &mut Table, key: &str) {
 }
 
 impl Pending {
-    /// Names all whom each mark reached, and the uploads that it was about.
+    /// Names every student that a mark reached, and the uploads that it was about.
     pub(super) fn resolve(
         &mut self,
         document: &mut DocumentMut,
@@ -317,7 +329,7 @@ impl Pending {
         }
     }
 
-    /// Reviews today's flags of those whom a review had cleared.
+    /// Reviews today's flags for the students that an old review had cleared.
     pub(super) fn review(
         &self,
         document: &mut DocumentMut,

@@ -19,7 +19,7 @@ use crate::grade::marks::late::Time;
 use crate::grade::roster::Roster;
 use crate::grade::store::grades::{CARRIED, Graded, SuiteGrade, total};
 use crate::grade::store::results::Results;
-use crate::grade::store::uploads::{Dated, Mail, Upload, Uploads, Work};
+use crate::grade::store::uploads::{Dated, Download, Mail, Upload, Uploads, Work};
 use crate::grade::store::{stored, work};
 
 /// The beginning of the flags that `ties.json` raised about marks and times that were older than their upload.
@@ -124,7 +124,10 @@ pub(super) fn convert(
         .questions
         .keys()
         .filter_map(|question| question.strip_suffix(": not graded, as it belongs to no submission"));
-    uploads.strays.extend(strays.map(str::to_owned));
+    uploads.number(Download {
+        uploads: (0..uploads.all.len()).collect(),
+        strays: strays.map(str::to_owned).collect(),
+    });
     uploads.handouts.insert(results.grading.grading_hash.clone());
     uploads.handouts.extend(
         super::read::<serde_json::Value>(old, "earlier.json")?

@@ -65,7 +65,7 @@ pub(crate) fn find(
         match finder.class(&name, &node, paths.len() == 1) {
             Ok(Some((name, entries))) => finder.split(&name, entries, true),
             Ok(None) => {
-                // A download that broke off is no student's upload.
+                // A truncated download must not be taken for the damaged upload of one student.
                 if paths.len() == 1 && Kind::of(&node).is_some() && !platform::is_marked(&name) {
                     let opened = Unpacker::new(node.open()?.len)?.open(&node).map(drop);
                     opened.with_context(|| format!("cannot unpack `{}`", path.display()))?;

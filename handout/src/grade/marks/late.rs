@@ -19,7 +19,7 @@ pub(crate) const CLOSED: u32 = u32::MAX;
 const MOST_DAYS: u32 = CLOSED - 1;
 
 /// The greatest plausible distance between a deadline and another time of its assignment.
-const TERM: SignedDuration = SignedDuration::from_secs(120 * DAY);
+pub(crate) const TERM: SignedDuration = SignedDuration::from_secs(120 * DAY);
 
 /// Zones without daylight saving time, by which people mean places that have it.
 pub(crate) const FIXED_ZONES: [&str; 3] = ["EST", "MST", "GMT"];
@@ -81,7 +81,7 @@ pub(crate) struct Rules {
     until: Option<ZonedDateTime>,
 }
 
-/// How late an upload is.
+/// The lateness of an upload.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lateness {
     /// The least and the most late days that its times allow.
@@ -169,10 +169,12 @@ impl Rules {
         self.instants(&Time::At(text.to_owned())).map(drop)
     }
 
-    /// Judges an upload. The first of its times prevails, but one that contradicts it puts the result in doubt.
+    /// Intersects the late days that the times of an upload allow. A time that contradicts the others widens the range instead.
     pub(crate) fn lateness(&self, times: &[Time], extensions: &[Extension]) -> Result<Lateness> {
         let times = Vec::from_iter(times.iter().filter(|time| **time != Time::Blank || times.len() == 1));
-        let time = Vec::from_iter(times.iter().map(|time| self.show(time))).join("; ");
+        let mut shown = Vec::from_iter(times.iter().map(|time| self.show(time)));
+        shown.dedup();
+        let time = shown.join("; ");
         let arrival = times.iter().rev().find_map(|time| self.arrival(time));
         let Some(deadlines) = self.extended(extensions)? else {
             return Ok(Lateness {
@@ -205,7 +207,7 @@ impl Rules {
         Ok(Lateness { days, arrival, time, deadline, problem })
     }
 
-    /// Returns the deadlines after the longest of some extensions; `None` if there is no limit.
+    /// Returns the deadlines after the longest of some extensions; `None` if one is unlimited.
     fn extended(&self, extensions: &[Extension]) -> Result<Option<Deadlines>> {
         let later = |deadline: &ZonedDateTime| {
             extensions.iter().try_fold(deadline.clone(), |latest, extension| {

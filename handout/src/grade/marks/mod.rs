@@ -95,7 +95,7 @@ pub(crate) struct Comment {
     pub(crate) text: String,
 }
 
-/// Uploads that count for nobody, by their IDs or the names of their submissions.
+/// Uploads that do not count, by their IDs, the names of their submissions, or the numbers of their downloads.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Discard {

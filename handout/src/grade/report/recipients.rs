@@ -22,7 +22,9 @@ pub(super) struct Address<'a> {
 pub(super) fn addresses<'a>(cohort: &'a Cohort<'_>, grades: &'a BTreeMap<usize, Grade>) -> Vec<Address<'a>> {
     let students = &cohort.students;
     let mut latest = BTreeMap::new();
-    for (at, origin) in students.origins.iter().enumerate() {
+    for (at, origin) in
+        students.origins.iter().enumerate().filter(|(at, _)| !students.discards.void.contains(at))
+    {
         let Some(submitter) =
             origin.submitter().or(origin.attachment.map(|_| cohort.uploads.all[at].name.clone()))
         else {
@@ -39,15 +41,23 @@ pub(super) fn addresses<'a>(cohort: &'a Cohort<'_>, grades: &'a BTreeMap<usize, 
     }
 
     let address = |at: usize| {
-        let readers = students.authors[at]
+        // The platform shows it to the uploader, who may have changed teams since.
+        let origin = &students.origins[at];
+        let uploader = cohort
+            .roster
+            .zip(origin.people.first())
+            .and_then(|(roster, person)| roster.people().find(person));
+        let uploader =
+            uploader.filter(|hit| !hit.is_team && hit.rows.len() == 1).map(|hit| students.in_rows(&hit.rows));
+        let readers = uploader
+            .as_ref()
+            .unwrap_or(&students.sharers[at])
             .iter()
-            .chain(&students.sharers[at])
             .filter_map(|student| grades.get(student));
         let counted = readers
             .filter(|one| one.row.is_some() || cohort.roster.is_none())
             .find_map(|one| one.submission.as_deref())?;
 
-        let origin = &students.origins[at];
         let in_moodle = cohort.roster.zip(origin.people.iter().find(|person| person.moodle.is_some()));
         let group = in_moodle
             .filter(|(roster, person)| roster.people().find(person).is_none_or(|hit| hit.is_team))

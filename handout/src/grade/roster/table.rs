@@ -117,7 +117,7 @@ pub(crate) struct Table {
     pub(crate) roles: Vec<Role>,
     pub(crate) rows: Vec<Vec<String>>,
     pub(crate) delimiter: u8,
-    /// The first row of the students whom only earlier rosters had.
+    /// The first row of the students who were only in earlier rosters.
     pub(crate) first_former: usize,
     /// The rows that could not be read, in words.
     pub(crate) problems: Vec<String>,

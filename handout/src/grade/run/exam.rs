@@ -92,6 +92,7 @@ impl Exam {
     }
 
     /// Returns a hash of the files that decide a suite's results: those that decide on points, except what only other suites use.
+    /// That includes the skeletons, since one is graded in place of a missing file.
     pub(crate) fn suite_hash(&self, suite: &Suite) -> Result<String> {
         let whole = self.with_hidden(&self.tree);
         let own = entry_of_tests(&suite.source);
@@ -115,10 +116,7 @@ impl Exam {
 
         let matters = |path: &str| {
             let is_of_others = entry_of_tests(path).is_some_and(|entry| others.contains(entry));
-            is_graded(path)
-                && path != Handout::FILE
-                && !self.handout.student_files.contains_key(path)
-                && !is_of_others
+            is_graded(path) && path != Handout::FILE && !is_of_others
         };
         let hashes = [&self.tree, &whole].map(|tree| {
             let files = tree.0.iter().filter(|(path, _)| matters(path));
@@ -281,6 +279,7 @@ mod tests {
             ("tests/raftkit/src/lib.rs", "part2 part3"),
             ("tests/support/src/lib.rs", "clientserver part2 part3"),
             ("search/src/lib.rs", "clientserver part2 part3"),
+            ("labs/raft/src/client.rs", "clientserver part2 part3"),
             ("labs/raft/README.md", ""),
             ("HANDOUT.json", ""),
         ] {

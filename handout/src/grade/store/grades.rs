@@ -177,6 +177,9 @@ pub(crate) struct Adjustment {
     pub(crate) why: String,
 }
 
+/// The beginning of a suite's hash in a converted folder. The rest is a hash of the whole handout.
+pub(crate) const CONVERTED: &str = "converted-";
+
 /// The beginning of the problem of a converted result that may be outdated.
 pub(crate) const CARRIED: &str = "an earlier release carried these results over from other tests";
 

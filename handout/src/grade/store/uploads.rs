@@ -22,12 +22,21 @@ pub(crate) struct Uploads {
     pub(crate) all: Vec<Upload>,
     /// The times that rosters gave them, in the same order.
     pub(crate) dates: Vec<Dated>,
-    /// The entries of downloads that belong to no submission.
-    pub(crate) strays: BTreeSet<String>,
+    /// The different downloads that were given. `marks.toml` names them by number, from 1.
+    pub(crate) downloads: Vec<Download>,
     /// The grading hashes of the handouts that the class was graded with.
     pub(crate) handouts: BTreeSet<String>,
     #[serde(skip)]
     positions: BTreeMap<String, usize>,
+}
+
+/// The contents of the downloads that one run was given.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Download {
+    /// The positions of its uploads.
+    pub(crate) uploads: BTreeSet<usize>,
+    /// Its entries that belong to no submission.
+    pub(crate) strays: BTreeSet<String>,
 }
 
 /// One version of a student's or a team's work.
@@ -38,9 +47,6 @@ pub(crate) struct Upload {
     /// The name of its submission, which all uploads of a student share.
     pub(crate) name: String,
     pub(crate) origin: Origin,
-    /// The number of the run that added it, among those that added any; 0 for mailed and converted work.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub(crate) download: usize,
     /// A commit has none until it may count.
     pub(crate) work: Option<Work>,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -100,7 +106,7 @@ fn short_hash(value: &serde_json::Value) -> String {
 }
 
 impl Work {
-    /// Keeps the files that were read, or the reason why there are none.
+    /// Keeps the files that were read, or the reason why the upload is refused.
     pub(crate) fn keep(content: Result<Content>, folder: &Folder, course: &Course) -> Result<Self> {
         let layout = layout(course);
         Ok(match content {
@@ -134,7 +140,7 @@ impl Upload {
             (_, Some(commit)) => json!([submitter, commit.id]),
             _ => json!([submitter, hash, origin.at, origin.late, origin.attachment]),
         });
-        Self { id, name: name.to_owned(), origin, download: 0, work, mail, earlier_flags: Vec::new() }
+        Self { id, name: name.to_owned(), origin, work, mail, earlier_flags: Vec::new() }
     }
 
     /// Returns the hash of its files, if it has some.
@@ -161,6 +167,13 @@ impl Uploads {
 
     pub(crate) fn position(&self, id: &str) -> Option<usize> {
         self.positions.get(id).copied()
+    }
+
+    /// Returns the number of a download, which it keeps however often it is given.
+    pub(crate) fn number(&mut self, download: Download) -> usize {
+        let known = self.downloads.iter().position(|other| *other == download);
+        self.downloads.extend(known.is_none().then_some(download));
+        known.map_or(self.downloads.len(), |at| at + 1)
     }
 
     /// Adds an upload, or what is new about a known one. Returns its position.

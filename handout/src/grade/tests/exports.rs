@@ -258,3 +258,18 @@ fn an_export_in_which_an_edit_is_undone_may_be_an_old_one() {
     out.export(export("30")).gives("30?", "this export has 30, like an older one");
     out.mark("[[overwrite]]\nstudents = ['a']\nplatform_grade = '0'").gives("30", "").imports("30");
 }
+
+#[test]
+fn an_uploader_who_changes_teams_gets_the_feedback_of_the_new_team() {
+    let roster = |team: &str| format!("{CANVAS},team\nA,1,a,X,{team}\nB,2,b,X,Red\nC,3,c,X,Blue");
+    let mut out = Folder::new(roster("Red"), "[[comment]]\nstudents = ['b']\ntext = 'Only for B.'");
+    out.grade(&[("red_1_7_a.zip", 30), ("blue_3_6_a.zip", 20)]);
+    out.export(roster("Blue")).review().gives("20 30 20", "");
+
+    let mut all = zip::ZipArchive::new(std::fs::File::open(out.path("g/feedback.zip")).unwrap()).unwrap();
+    let mut inner = Vec::new();
+    std::io::copy(&mut all.by_name("red_1_7_feedback.zip").unwrap(), &mut inner).unwrap();
+    let mut inner = zip::ZipArchive::new(std::io::Cursor::new(inner)).unwrap();
+    let text = std::io::read_to_string(inner.by_name("feedback.txt").unwrap()).unwrap();
+    assert!(text.contains("20 of 40") && !text.contains("Only for B."), "{text}");
+}

@@ -88,6 +88,14 @@ fn punctual_work_counts_although_it_was_merged_or_rewritten_later() {
 }
 
 #[test]
+fn discarding_the_commit_that_mailed_work_corrects_revives_no_earlier_one() {
+    let mut out = history(&[(40, "08T10:00:00"), (35, "09T10:00:00")], LATE);
+    out.run(&["in", "export.csv"]).write("g/mailed/ada/tally.rs", "// 30");
+    let id = out.id(1);
+    out.mark("").gives("35", "").mark(&format!("[[discard]]\nuploads = ['{id}']")).gives("30", "");
+}
+
+#[test]
 fn a_folder_with_uncommitted_work_is_an_ordinary_upload() {
     let mut out = history(&[(10, "08T10:00:00")], "");
     out.write("in/ada/labs/echo/src/tally.rs", "// 40");

@@ -146,6 +146,14 @@ fn mailed_work_that_may_correct_either_upload_needs_its_time() {
 }
 
 #[test]
+fn discarding_the_upload_that_mailed_work_corrects_revives_no_earlier_one() {
+    let mut out = Folder::new(canvas([""; 2]), "");
+    out.grade(&[("a_1_5_a.zip", 40)]).grade(&[("a_1_6_a.zip", 35)]).write("g/mailed/a/work.zip", work(30));
+    let id = out.id(1);
+    out.mark("").gives("35 0", "").mark(&format!("[[discard]]\nuploads = ['{id}']")).gives("30 0", "");
+}
+
+#[test]
 fn a_stated_team_replaces_that_of_the_roster() {
     let mut out = Folder::new("login,team\na,Red\nb,Red\nc,Blue\nd,Blue", "");
     out.grade(&[("a.zip", 30), ("Blue.zip", 40)]).gives("30 30 40 40", "");
@@ -195,8 +203,8 @@ fn mailed_work_corrects_the_latest_upload_and_has_its_time() {
 
     out.write("g/mailed/a/work.zip", work(30));
     out.mark("").gives("36? 30?", "also added for another student");
-    out.write("g/mailed/nobody/work.zip", work(30));
-    assert!(out.try_run(&[]).unwrap_err().contains("no student is called `nobody`"));
+    out.write("g/mailed/zed/work.zip", work(30));
+    assert!(out.try_run(&[]).unwrap_err().contains("no student is called `zed`"));
 }
 
 #[test]
@@ -265,7 +273,10 @@ fn the_download_of_another_assignment_can_be_discarded_as_a_whole() {
     out.grade(&[("a_1_10_a.zip", 40), ("b_2_11_a.zip", 30)]);
     out.grade(&[("a_1_20_a.zip", 10), ("b_2_21_a.zip", 10), ("c_3_22_a.zip", 10)]).gives("10 10 10", "");
     out.mark("[[discard]]\nuploads = ['download 2']").gives("40 30", "");
-    out.grade(&[("a_1_10_a.zip", 40), ("b_2_30_a.zip", 20)]).gives("40 20", "");
+    out.run(&["in"]).gives("40 30", "");
+
+    // Only Cy's upload belongs to this assignment.
+    out.grade(&[("c_3_22_a.zip", 10)]).gives("40 30 10", "");
 }
 
 #[test]
