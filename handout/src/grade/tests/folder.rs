@@ -226,11 +226,12 @@ impl Folder {
         self.uploads()[position]["id"].as_str().unwrap().to_owned()
     }
 
+    pub(super) fn stored(&self, file: &str) -> serde_json::Value {
+        serde_json::from_str(&self.read(&format!("store/{file}"))).unwrap()
+    }
+
     pub(super) fn uploads(&self) -> Vec<serde_json::Value> {
-        serde_json::from_str::<serde_json::Value>(&self.read("store/uploads.json")).unwrap()["all"]
-            .as_array()
-            .unwrap()
-            .clone()
+        self.stored("uploads.json")["all"].as_array().unwrap().clone()
     }
 
     /// Returns all grades, each with `?` if it is flagged.

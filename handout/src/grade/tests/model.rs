@@ -23,6 +23,8 @@ pub(super) struct Upload {
     /// Whether some download had it.
     pub(super) is_seen: bool,
     pub(super) is_discarded: bool,
+    /// Mailed work replaces no upload, and none replaces it.
+    pub(super) is_mailed: bool,
 }
 
 #[derive(Debug, Default)]
@@ -54,8 +56,10 @@ impl Model {
             self.uploads.iter().filter(|one| team.contains(&one.student) && one.is_seen && !one.is_discarded),
         );
         let is_replaced = |one: &Upload| {
-            let is_same_day = |later: &&Upload| later.hour > one.hour && late_days(later) == late_days(one);
-            (late_days(one) == 0.0 || self.are_commits) && uploads.iter().any(is_same_day)
+            let is_same_day = |later: &&Upload| {
+                !later.is_mailed && later.hour > one.hour && late_days(later) == late_days(one)
+            };
+            !one.is_mailed && (late_days(one) == 0.0 || self.are_commits) && uploads.iter().any(is_same_day)
         };
         let worth = |one: &&Upload| {
             f64::from(one.points + self.bonus).min(ALL) / ALL * MAXIMUM * (1.0 - 0.1 * late_days(one))

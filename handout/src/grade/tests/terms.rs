@@ -1,4 +1,5 @@
-//! Random terms against the model: uploads, teams, drops, extensions, marks, fixed tests and interruptions.
+//! Random terms against the model: uploads, teams, drops, extensions, marks, fixed tests, interruptions, mailed work and a
+//! wrong download.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,6 +15,10 @@ use crate::grade::intake::origin::Platform;
 use crate::grade::intake::tests::zip;
 
 const STUDENTS: usize = 7;
+
+/// The points of the work in another assignment's download, and of mailed work. No other upload has them.
+const FOREIGN: u8 = 41;
+const MAILED: u8 = 42;
 
 /// The files of one run, as they were at its time.
 #[derive(Clone)]
@@ -62,6 +67,7 @@ impl Term {
                         points,
                         is_seen: false,
                         is_discarded: false,
+                        is_mailed: false,
                     }));
                 }
                 8 if at != term.model.uploads[0].student => student.has_left = true,
@@ -90,6 +96,12 @@ impl Term {
                 term.add_run(dice.one_in(4).then(|| dice.below(3)));
             }
         }
+
+        // It is in no download, so it comes after the runs.
+        let (student, hour) = (dice.below(STUDENTS), dice.pick(&[-1, 49, 99]));
+        let mailed =
+            Upload { student, hour, points: MAILED, is_seen: true, is_discarded: false, is_mailed: true };
+        term.model.uploads.extend(dice.one_in(2).then_some(mailed));
         term
     }
 
@@ -97,7 +109,7 @@ impl Term {
         let shown = self.shown();
         shown.iter().for_each(|at| self.model.uploads[*at].is_seen = true);
         self.runs.push(Run {
-            download: self.download(&shown),
+            download: self.download(shown.iter().map(|at| (*at, &self.model.uploads[*at]))),
             uploads: self.model.uploads.len(),
             export: self.export(),
             marks: self.marks.clone(),
@@ -127,10 +139,10 @@ impl Term {
         self.model.students[student].team.map(|team| ["Red", "Blue"][team].to_owned()).unwrap_or_default()
     }
 
-    fn download(&self, shown: &[usize]) -> Vec<(String, Vec<u8>)> {
+    /// Returns the download of some uploads, each with its number on the platform.
+    fn download<'a>(&self, shown: impl Iterator<Item = (usize, &'a Upload)>) -> Vec<(String, Vec<u8>)> {
         let (mut entries, mut metadata) = (Vec::new(), String::new());
-        for at in shown {
-            let upload = &self.model.uploads[*at];
+        for (at, upload) in shown {
             let (id, team) = (upload.student, self.team_name(upload.student));
             let name = match self.platform {
                 Platform::Canvas => format!(
@@ -194,10 +206,21 @@ impl Term {
         text
     }
 
-    /// Gives some runs in this order. A run may fail on a name in the marks that only a later one brings.
-    fn play(&self, runs: &[Run]) -> Folder {
-        let mut out = Folder::new("", "");
-        for run in runs {
+    /// Gives the download of another assignment, in which each student has later and better work.
+    fn give_wrong_download(&self, out: &mut Folder) {
+        let last = |student| Upload { student, hour: 95, points: FOREIGN, ..self.model.uploads[0].clone() };
+        let uploads = [0, 2, 4, 5, 6].map(last);
+        out.write("wrong.zip", zip(&self.download((500..).zip(&uploads))));
+        if let Err(error) = out.try_run(&["wrong.zip"]) {
+            assert!(error.contains("no student is called"), "{error}");
+        }
+    }
+
+    /// Gives some runs in this order, and a wrong download after one of them. A run may fail on a name in the marks that only a later
+    /// one brings.
+    fn play(&self, runs: &[Run], mistake: usize) -> Folder {
+        let (mut out, mut discard) = (Folder::new("", ""), String::new());
+        for (number, run) in runs.iter().enumerate() {
             (out.roster, out.marks) = (run.export.clone(), run.marks.clone());
             out.machine = Arc::new(Machine { fails_after: run.fails_after, ..Machine::default() });
             out.write("in.zip", zip(&run.download));
@@ -209,7 +232,14 @@ impl Term {
             if let Err(error) = out.try_run(&[&download, "export.csv", "--handout", run.handout]) {
                 assert!(error.contains("no student is called"), "{error}");
             }
+
+            if number == mistake && self.platform != Platform::Git {
+                self.give_wrong_download(&mut out);
+                let downloads = out.stored("uploads.json")["downloads"].as_array().unwrap().len();
+                discard = format!("[[discard]]\nuploads = ['download {downloads}']\n");
+            }
         }
+        out.marks = discard;
         out.machine = Arc::default();
         out
     }
@@ -232,18 +262,26 @@ impl Term {
     /// Writes the last marks, and gives the last export alone. Returns the grades by name.
     fn finish(&mut self, out: &mut Folder) -> BTreeMap<String, f64> {
         let last = self.runs.last().unwrap();
-        (out.roster, out.marks) = (last.export.clone(), last.marks.clone());
+        out.roster.clone_from(&last.export);
+        out.marks.insert_str(0, &last.marks);
         for stored in out.uploads() {
             let (id, Some(number)) = (&stored["id"], stored["origin"]["attachment"].as_u64()) else {
                 continue;
             };
-            let upload = &mut self.model.uploads[number as usize - 9000];
+            let Some(upload) = self.model.uploads.get_mut(number as usize - 9000) else { continue };
             out.marks += &format!("[[submitted]]\nupload = {id}\nat = {}\n", time(upload));
             upload.is_discarded = upload.points.is_multiple_of(7);
             out.marks.extend(upload.is_discarded.then(|| format!("[[discard]]\nuploads = [{id}]\n")));
         }
 
         out.run(&["export.csv", "--handout", last.handout]);
+        if let Some(mailed) = self.model.uploads.iter().find(|upload| upload.is_mailed) {
+            out.write(&format!("g/mailed/s{}/work.zip", mailed.student), work(mailed.points));
+            let last = out.run(&[]).uploads().len() - 1;
+            let id = out.id(last);
+            out.mark(&format!("[[submitted]]\nupload = '{id}'\nat = {}", time(mailed)));
+        }
+
         let flags = out.flags();
         assert!(
             flags
@@ -268,7 +306,7 @@ fn check(platform: Platform, usual_terms: usize) {
         shuffled.sort_by_cached_key(|_| dice.below(1000));
 
         for runs in [term.runs.clone(), shuffled] {
-            let mut out = term.play(&runs);
+            let mut out = term.play(&runs, dice.below(2 * runs.len()));
             let grades = term.finish(&mut out);
             let enrolled = (0..STUDENTS).filter(|at| !term.model.students[*at].has_left);
             let expected =
