@@ -434,8 +434,7 @@ fn imports_make_no_large_cycles() {
 }
 
 /// The modules of the engine, from the top down, as `docs/engine.md` lists them.
-const ENGINE_LAYERS: [&[&str]; 7] = [
-    &["compat"],
+const ENGINE_LAYERS: [&[&str]; 6] = [
     &["query"],
     &["analysis"],
     &["strategy"],

@@ -20,7 +20,7 @@ use std::{env, fs, thread};
 use allocator as _;
 use framework::testing::predicate::results_ok;
 use framework::testing::{Lab, LabOptions, Predicate, System};
-use search::{Budget, Disk, Settings, State, Stats, Verdict};
+use search::{Budget, Disk, Query, Settings, State, Stats, Verdict};
 
 mod exhaust;
 mod peers;
@@ -382,8 +382,10 @@ fn search(case: &Case, threads: usize) -> (Duration, Stats) {
         threads: Some(threads),
         ..case.more.clone()
     };
+    let mut query = Query::new(settings.max_states(u64::MAX));
+    query.keeps_pace = true;
     let begun = Instant::now();
-    let results = search::bfs(&start, &settings);
+    let results = query.run(&start).expect("the options combine").results;
     let elapsed = begun.elapsed();
     let expected = match case.max_depth {
         Some(_) => Verdict::BudgetSpent(Budget::Depth),
@@ -408,8 +410,10 @@ fn search_on_disk(folder: &str) {
         threads: Some(1),
         ..Settings::default()
     };
-    let results = match search::bfs_on_disk(&[start], &settings, &Disk::new(folder).or_resume()) {
-        Ok(results) => results,
+    let mut query = Query::new(settings);
+    query.disk = Some(Disk::new(folder).or_resume());
+    let results = match query.run(&start) {
+        Ok(report) => report.results,
         Err(error) => return say(&error.to_string()),
     };
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::States));

@@ -1,4 +1,4 @@
-//! The configuration of the engine. Every entry point converts the public [`Settings`] into one.
+//! The configuration of one search, which the engine derives from a query's [`Settings`] and its start states.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -15,7 +15,7 @@ use crate::model::premises::Premises;
 use crate::model::state::State;
 use crate::settings::Settings;
 
-/// The settings in effect, with the options for which that frozen type has no field.
+/// The settings in effect, what the start states add to them, and what the search observes on the side.
 #[derive(Clone, Debug)]
 pub(crate) struct Config {
     /// Its invariants and goals ignore the states that they must not judge.
@@ -79,7 +79,7 @@ impl Config {
         let exclusion = |it: &Predicate| it.not().named(format!("violates the assumption: {}", it.name()));
         settings.prunes.splice(..0, assumptions.iter().map(exclusion));
         Self {
-            ignored: settings.faults.ignored.clone(),
+            ignored: Ignored::default(),
             assumptions: assumptions.to_vec(),
             partial_ends: PartialEnds::default(),
             flaw: Arc::default(),

@@ -101,8 +101,8 @@ impl LabOptions {
     }
 }
 
-/// A system with the properties to check in it.
-#[derive(Clone, Debug)]
+/// A system with the properties to check in it. End a literal with `..Scenario::default()`, for the properties that it lacks.
+#[derive(Clone, Debug, Default)]
 pub struct Scenario {
     /// The system.
     pub system: System,
@@ -114,12 +114,6 @@ pub struct Scenario {
     pub monitors: Vec<Monitor>,
     /// Properties that some state should have.
     pub goals: Vec<Predicate>,
-}
-
-/// The assumptions and liveness properties of a [`Scenario`], which has no fields for them.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Requirements {
     /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
     pub assumptions: Vec<Predicate>,
     /// In every fair run, whenever the first of a pair holds, the second holds then or later.
@@ -254,12 +248,6 @@ pub trait Lab: Send + Sync {
     fn judge_clients(&self, exchanges: &[Exchange]) -> Option<Outcome> {
         let _ = exchanges;
         None
-    }
-
-    /// The assumptions and liveness properties of the system that these options describe.
-    fn requirements(&self, options: &LabOptions) -> Requirements {
-        let _ = options;
-        Requirements::default()
     }
 
     /// The hints for a guided search of the system that [`scenario`](Self::scenario) has built from these options.

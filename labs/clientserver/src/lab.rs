@@ -73,13 +73,7 @@ impl Lab for ClientServer {
         }
         let LabClients { workloads, invariants, monitors } = LabClients::of(options)?;
         let system = system(workloads).map_err(|error| error.to_string())?;
-        Ok(Scenario {
-            system,
-            invariants,
-            step_invariants: Vec::new(),
-            monitors,
-            goals: vec![clients_done()],
-        })
+        Ok(Scenario { system, invariants, monitors, goals: vec![clients_done()], ..Scenario::default() })
     }
 }
 

@@ -152,9 +152,9 @@ impl Lab for Etcd {
         Ok(Scenario {
             system,
             invariants: invariants::<RaftServer>(),
-            step_invariants: Vec::new(),
             monitors: if has_leases { Vec::new() } else { vec![store_linearizable()] },
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }

@@ -174,6 +174,7 @@ impl Lab for Paxos {
             step_invariants,
             monitors,
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }
@@ -202,9 +203,8 @@ fn one_value(proposers: u16, acceptors: u16) -> Result<Scenario, String> {
     Ok(Scenario {
         system,
         invariants: synod::invariants::<synod::Handout>(&values),
-        step_invariants: Vec::new(),
-        monitors: Vec::new(),
         goals: vec![synod::someone_decided::<synod::Handout>()],
+        ..Scenario::default()
     })
 }
 

@@ -3,7 +3,7 @@
 #![cfg(test)]
 
 use paxos::synod::{Handout, system};
-use search::{Settings, State, bfs};
+use search::{Query, Settings, State};
 
 /// New states by depth. From depth 10 on there are fewer than in DSLabs: its proposers propose again after they have decided.
 #[test]
@@ -15,6 +15,6 @@ fn counts_are_those_of_dslabs_until_the_first_decision() {
         let settings = Settings { max_depth: Some(9), ..Settings::default() };
         let system = system(&Handout, values, 3).unwrap();
         let start = State::initial(&system).unwrap();
-        assert_eq!(bfs(&start, &settings).stats.levels, levels);
+        assert_eq!(Query::new(settings).run(&start).unwrap().results.stats.levels, levels);
     }
 }

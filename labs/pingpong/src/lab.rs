@@ -65,9 +65,8 @@ impl Lab for PingPong {
         Ok(Scenario {
             system,
             invariants: vec![results_ok()],
-            step_invariants: Vec::new(),
-            monitors: Vec::new(),
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }

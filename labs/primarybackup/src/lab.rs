@@ -102,6 +102,7 @@ impl Lab for PrimaryBackup {
             step_invariants: vec![views_follow_each_other::<ViewServer>()],
             monitors,
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }

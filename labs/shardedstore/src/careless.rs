@@ -116,9 +116,8 @@ pub(crate) fn scenario() -> Result<Scenario, SystemError> {
     system.add_client(Address::client(1), Asks { sequence: 0, response: None }, workload)?;
     Ok(Scenario {
         system,
-        invariants: Vec::new(),
-        step_invariants: Vec::new(),
         monitors: vec![appends_linearizable()],
         goals: vec![clients_done()],
+        ..Scenario::default()
     })
 }

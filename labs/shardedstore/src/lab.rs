@@ -165,9 +165,9 @@ impl Lab for ShardedStore {
         Ok(Scenario {
             system,
             invariants: is_alone.then(one_group_serves_a_shard::<StoreServer>).into_iter().collect(),
-            step_invariants: Vec::new(),
             monitors: vec![transactions_linearizable()],
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }

@@ -9,7 +9,7 @@ use clientserver::{append_same_key_workload, appends_linearizable};
 use framework::Address;
 use framework::testing::System;
 use framework::testing::predicate::clients_done;
-use search::{Settings, State, Verdict};
+use search::{Query, Settings, State, Verdict};
 
 #[test]
 fn clients_get_linearizable_results_although_the_leader_restarts() {
@@ -26,7 +26,8 @@ fn clients_get_linearizable_results_although_the_leader_restarts() {
     let start = State::initial(&system).unwrap();
     let mut settings = Settings { monitors: vec![appends_linearizable()], ..Settings::default() };
     settings.faults.crashes(1).restarts(1);
-    assert_eq!(search::bfs(&start, &settings).verdict, Verdict::Exhausted);
+    let verdict = |settings: &Settings| Query::new(settings.clone()).run(&start).unwrap().results.verdict;
+    assert_eq!(verdict(&settings), Verdict::Exhausted);
     settings.goals.push(clients_done());
-    assert!(matches!(search::bfs(&start, &settings).verdict, Verdict::GoalFound { .. }));
+    assert!(matches!(verdict(&settings), Verdict::GoalFound { .. }));
 }

@@ -7,7 +7,7 @@ use std::time::Instant;
 use framework::testing::{Lab, LabOptions, Predicate};
 use raft_lab::predicates::term_above;
 use raft_lab::{Raft, RaftServer};
-use search::{BreadthFirst, Settings, State, Verdict};
+use search::{Query, Settings, State, Verdict};
 
 use crate::peers::stateright_model;
 use crate::peers::world::SharedNodes;
@@ -46,8 +46,10 @@ pub(crate) fn run(quick: bool) {
             let settings =
                 Settings { invariants: scenario.invariants.clone(), symmetry, ..Settings::default() };
             let settings = settings.prune(bound.clone()).max_states(UNREDUCED_MAX).threads(1);
+            let mut query = Query::new(settings);
+            (query.reduce, query.keeps_pace) = (reduce, true);
             let begun = Instant::now();
-            let results = BreadthFirst::new(&settings).reduce(reduce).run(&starts).results;
+            let results = query.run(&starts[0]).expect("the options combine").results;
             assert!(results.trace.is_none(), "{}", results.verdict);
             (results.verdict == Verdict::Exhausted)
                 .then(|| (results.stats.states, begun.elapsed().as_secs_f64()))

@@ -12,7 +12,7 @@ use std::thread;
 use std::time::Duration;
 
 use dataflow::{Hosts, Links, run};
-use search::{Peers, Results, Settings, State};
+use search::{Peers, Query, Results, Settings, State};
 use tempfile::TempDir;
 
 /// Returns a folder whose secret consists of one digit, or that has none.
@@ -45,7 +45,11 @@ fn shared(machines: usize, processes: usize, start: &State, settings: &Settings)
                 run(&links, hosts).unwrap();
             });
             searches.extend(ours.into_iter().map(|socket| {
-                scope.spawn(|| search::bfs_with(&Peers::join(socket).unwrap(), start, settings).unwrap().0)
+                scope.spawn(|| {
+                    let mut query = Query::new(settings.clone());
+                    query.peers = Some(Peers::join(socket).unwrap().into());
+                    query.run(start).unwrap().results
+                })
             }));
         }
         searches.into_iter().map(|search| search.join().unwrap()).collect()
@@ -64,7 +68,7 @@ fn every_mix_of_threads_and_processes_finds_the_same() {
     for (system, settings) in systems {
         let start = State::initial(&system).unwrap();
         let settings = settings.threads(1);
-        let alone = search::bfs(&start, &settings);
+        let alone = Query::new(settings.clone()).run(&start).unwrap().results;
         for (machines, processes) in [(1, 1), (1, 2), (1, 7), (3, 1), (2, 2), (7, 1)] {
             let found = shared(machines, processes, &start, &settings);
             assert_eq!(found.len(), machines * processes);

@@ -14,12 +14,12 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use search::{Lost, Peers, Progress, Results, Settings, State};
+use search::{Peers, Progress, Query, QueryError, Results, Settings, State};
 
 /// Set for a process that joins a search; its value says whether it dies in the middle.
 const JOINS: &str = "TEST_JOINS";
 
-fn search(peers: &Peers, dies: bool) -> Result<Results, Lost> {
+fn search(peers: Peers, dies: bool) -> Result<Results, QueryError> {
     let die = move |progress: &Progress| {
         if dies && progress.states > 3_000 {
             abort();
@@ -27,7 +27,9 @@ fn search(peers: &Peers, dies: bool) -> Result<Results, Lost> {
     };
     let settings = Settings { progress: Some(Arc::new(die)), ..Settings::default().threads(1) };
     let start = State::initial(&models::two_phase_commit::system(5)).unwrap();
-    search::bfs_with(peers, &start, &settings).map(|(results, _)| results)
+    let mut query = Query::new(settings);
+    query.peers = Some(Arc::new(peers));
+    Ok(query.run(&start)?.results)
 }
 
 #[test]
@@ -36,18 +38,19 @@ fn peer() {
     let dies = env::var_os(JOINS).expect("`shared` starts this process");
     let socket: OwnedFd = io::stdin().as_fd().try_clone_to_owned().unwrap();
     let peers = Peers::join(UnixStream::from(socket)).unwrap();
-    let _the_first_one_tells = search(&peers, dies == "dies" && peers.me() == 2);
+    let dies = dies == "dies" && peers.me() == 2;
+    let _the_first_one_tells = search(peers, dies);
 }
 
 /// Searches with two other processes.
-fn shared(others: &str) -> Result<Results, Lost> {
+fn shared(others: &str) -> Result<Results, QueryError> {
     let (ours, theirs) = UnixStream::pair().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_dataflow"));
     command.args(["3", "", ""]).arg(env::current_exe().unwrap()).args(["--exact", "peer", "--ignored"]);
     let mut program =
         command.env(JOINS, others).stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).spawn().unwrap();
     drop(command);
-    let found = search(&Peers::join(ours).unwrap(), false);
+    let found = search(Peers::join(ours).unwrap(), false);
     let mut looks = 0;
     while program.try_wait().unwrap().is_none() {
         looks += 1;

@@ -7,7 +7,7 @@
 //! use foreign::{Foreign, Host, Identity, Outputs};
 //! use framework::Address;
 //! use framework::testing::{Outcome, Predicate, System};
-//! use search::Settings;
+//! use search::{Query, Settings, State};
 //!
 //! /// The library's object.
 //! struct Tally { votes: u32 }
@@ -44,7 +44,8 @@
 //! let once = Predicate::for_each("a vote counts once", |_, votes: &u32| {
 //!     if *votes <= 1 { Outcome::holds() } else { Outcome::fails("it counted twice") }
 //! });
-//! let checked = foreign::check(Identity::History, build, &Settings::default().invariant(once), search::bfs)?;
+//! let bfs = |start: &State, settings: &Settings| Query::new(settings.clone()).run(start).expect("it is valid").results;
+//! let checked = foreign::check(Identity::History, build, &Settings::default().invariant(once), bfs)?;
 //! assert_eq!((checked.results.verdict.word(), checked.confirmed), ("violated", true));
 //! # Ok::<(), foreign::CheckError>(())
 //! ```
@@ -67,7 +68,7 @@ mod shared;
 
 pub use adapter::{AGAIN, Foreign, Outputs, Void};
 pub use audit::Audit;
-pub use check::{CheckError, Checked, Identity, check};
+pub use check::{CheckError, Checked, Hosted, Identity, check};
 pub use configuration::build_isolated;
 pub use host::Host;
 pub use opaque::{Codec, Opaque};

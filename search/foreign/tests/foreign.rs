@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 use foreign::{Checked, Codec, Foreign, Host, Identity, Opaque, Outputs, check};
-use framework::testing::{Action, Guidance, Payload, Predicate, System, SystemError, decode};
+use framework::testing::{Action, Payload, Predicate, System, SystemError, decode};
 use framework::{Address, Context, Durable, Node};
-use search::{RandomDfs, Results, Settings, State, bfs};
+use search::{Query, Results, Settings, State, Strategy};
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 
@@ -122,12 +122,20 @@ fn below(limit: u8) -> Settings {
         .invariant(Predicate::holds("low", move |view| view.nodes::<u8>().all(|(_, n)| *n < limit)))
 }
 
+fn bfs(start: &State, settings: &Settings) -> Results {
+    Query::new(settings.clone()).run(start).unwrap().results
+}
+
 fn walks(start: &State, settings: &Settings) -> Results {
-    search::random_dfs(start, settings, RandomDfs { seed: 1, probes: Some(100) })
+    let mut query = Query::new(settings.clone());
+    (query.strategy, query.seed, query.probes) = (Strategy::Random, 1, Some(100));
+    query.run(start).unwrap().results
 }
 
 fn guided(start: &State, settings: &Settings) -> Results {
-    search::guided(start, &settings.clone().max_states(20_000), &Guidance::default(), 1).results
+    let mut query = Query::new(settings.clone().max_states(20_000));
+    (query.strategy, query.seed) = (Strategy::Guided, 1);
+    query.run(start).unwrap().results
 }
 
 fn ending(checked: &Checked) -> (&str, bool) {

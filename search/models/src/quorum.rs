@@ -233,10 +233,9 @@ impl Lab for Quorum {
 
         Ok(Scenario {
             system,
-            invariants: Vec::new(),
-            step_invariants: Vec::new(),
             monitors: vec![Monitor::linearizable(Register)],
             goals: vec![clients_done()],
+            ..Scenario::default()
         })
     }
 }

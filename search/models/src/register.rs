@@ -168,12 +168,6 @@ impl Lab for Register {
             "fickle" => (fickle(clients), vec![]),
             mood => return Err(format!("`--mood {mood}` is not known; possible: calm, touchy, fickle")),
         };
-        Ok(Scenario {
-            system,
-            invariants,
-            step_invariants: vec![],
-            monitors: vec![],
-            goals: vec![all_done()],
-        })
+        Ok(Scenario { system, invariants, goals: vec![all_done()], ..Scenario::default() })
     }
 }

@@ -2,7 +2,7 @@
 
 use framework::testing::Predicate;
 use search::record::{fault, snapshot};
-use search::{CancelToken, PathCursor, Settings, StepOutcome, Target, Trace, Verdict};
+use search::{CancelToken, PathCursor, Query, Settings, StepOutcome, Target, Trace, Verdict};
 use trace::file::Network;
 use trace::model::Model;
 use trace::model::expression::{Datum, Expression};
@@ -77,8 +77,12 @@ pub(super) fn search(
             format!("makes `{text}` true")
         }
     };
-    // A query would also search with lazy clients, whose traces do not continue this path.
-    let results = search::bfs(&start, &settings);
+
+    let mut query = Query::new(settings.clone());
+    // The traces of lazy clients would not continue this path.
+    query.keeps_pace = true;
+    let results = query.run(&start).map_err(|error| error.to_string())?.results;
+
     let states = counted(results.stats.states, "state");
     let Some(trace) = &results.trace else {
         let scope = scope(&settings, &job.setup);

@@ -4,8 +4,6 @@ use framework::Address;
 use framework::sorted::SortedMap;
 use framework::testing::AnyNode;
 
-use crate::model::ignored::Ignored;
-
 /// The numbers of crashes and restarts that a search may use, counted from its start, and the nodes that may crash. By
 /// default, nothing crashes.
 ///
@@ -25,9 +23,6 @@ pub struct Faults {
     restarts: u16,
     nodes: SortedMap<Address, bool>,
     spares_other_servers: bool,
-    /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
-    /// takes only settings. Only entry points read it.
-    pub(crate) ignored: Ignored,
 }
 
 impl Faults {
@@ -113,13 +108,10 @@ impl Faults {
 
     /// Returns the text that checkpoints store and compare. A new field may appear only if it differs from its default.
     pub(crate) fn checkpoint_text(&self) -> String {
-        let Self { crashes, restarts, nodes, spares_other_servers, ignored } = self;
+        let Self { crashes, restarts, nodes, spares_other_servers } = self;
         let mut fields = format!("crashes: {crashes}, restarts: {restarts}, nodes: {nodes:?}");
         if *spares_other_servers {
             fields += ", spares_other_servers: true";
-        }
-        if *ignored != Ignored::default() {
-            fields += &format!(", ignored: {ignored:?}");
         }
         format!("Faults {{ {fields} }}")
     }

@@ -41,10 +41,10 @@ impl Query {
             _ if first.ledger.needs_all_crash_points => self.in_subfolder("crash-points"),
             _ => return Ok(first),
         };
-        let mut report = wider.run_once(start)?;
+        let mut report = wider.run_with_stated_faults(start, &mut |_| true)?;
         if is_clean(&report) && report.ledger.needs_all_crash_points && !wider.has_all_crash_points {
             // Only after a crash has a property read the network.
-            report = wider.in_subfolder("crash-points").run_once(start)?;
+            report = wider.in_subfolder("crash-points").run_with_stated_faults(start, &mut |_| true)?;
         }
 
         if first.details.systems > 1 && report.conclusion == first.conclusion {

@@ -11,7 +11,6 @@ use super::omission::Omission;
 use super::refusal::QueryError;
 use super::run::Run;
 use super::vacuity::{self, Usage};
-use super::warnings::Warnings;
 use super::witness::Witness;
 use crate::counterexample::replay::replay;
 use crate::model::state::State;
@@ -52,6 +51,10 @@ struct Found {
 }
 
 impl Found {
+    fn of(results: Results) -> Self {
+        Self { results, usage: Usage::Unknown, is_reduced: false, is_cut_by_capacity: false, stricter: None }
+    }
+
     fn is_reached(&self) -> bool {
         matches!(self.results.verdict, Verdict::GoalFound { .. })
     }
@@ -246,22 +249,21 @@ impl Run<'_> {
         pause: Pause<'_>,
     ) -> Result<Found, QueryError> {
         self.announce(&format!("the goal `{}`", goal.name()), is_lazy);
-        let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
-        let mut is_cut_by_capacity = false;
-        let settings = settings.goal(goal.clone());
-        let mut warnings = Warnings::default();
-        let results =
-            self.search((&settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
-                let (results, details) = self.query.search(starts, &config, Some(folder), pause)?;
-                is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
-                is_cut_by_capacity = details.remarks.crowding.has_cut;
-                if matches!(results.verdict, Verdict::GoalFound { .. }) {
-                    usage = vacuity::of_predicate(goal, &starts[0]);
-                    skipping = stricter(goal, &self.settings, starts, &results);
-                }
-                Ok(results)
-            })?;
-        self.report.ledger.warnings.merge(warnings);
-        Ok(Found { results, usage, is_reduced, is_cut_by_capacity, stricter: skipping })
+        let search = match self.begin(&settings.goal(goal.clone()), is_lazy) {
+            Ok(search) => search,
+            Err(results) => return Ok(Found::of(*results)),
+        };
+        let (results, details) = self.query.run_strategy(&search, Some(folder), pause)?;
+
+        let mut found = Found::of(results);
+        found.is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
+        found.is_cut_by_capacity = details.remarks.crowding.has_cut;
+        if found.is_reached() {
+            found.usage = vacuity::of_predicate(goal, &search.starts[0]);
+            found.stricter = stricter(goal, &self.settings, &search.starts, &found.results);
+        }
+
+        found.results = self.end(search, found.results, &mut Vec::new());
+        Ok(found)
     }
 }

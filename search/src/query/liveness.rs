@@ -6,12 +6,10 @@ use tracefile::numbers::counted;
 use super::ledger::{Entry, Key, kind_of};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
-use super::refusal::QueryError;
 use super::report::{Details, Finish, Report};
 use super::run::Run;
 use super::start::Start;
 use super::vacuity::{self, Usage};
-use super::warnings::Warnings;
 use super::{Liveness, Query, Strategy, budgets};
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
@@ -21,7 +19,7 @@ use crate::strategy::engine::TABLES_MIN;
 
 impl Query {
     /// Checks liveness after the searches of `report`, at each pace of the clients that they have checked.
-    pub(super) fn check_liveness(&self, start: &dyn Start, report: &mut Report) -> Result<(), QueryError> {
+    pub(super) fn check_liveness(&self, start: &dyn Start, report: &mut Report) {
         // Liveness ignores invariants, but it would meet any other failure again.
         let can_continue = |report: &Report| {
             report.results.verdict.is_without_finding()
@@ -29,7 +27,7 @@ impl Query {
         };
         let is_short_walk = self.turn.is_some() && self.strategy.samples();
         if is_short_walk || !can_continue(report) {
-            return Ok(());
+            return;
         }
 
         let lazy_handlers = report.ledger.status(Key::new(Kind::Handlers, 0, true)).cloned();
@@ -50,11 +48,10 @@ impl Query {
         }
 
         let mut run = Run { query: self, start, settings, report };
-        run.check_liveness(false, query.is_unlimited())?;
+        run.check_liveness(false, query.is_unlimited());
         if has_lazy && can_continue(run.report) {
-            run.check_liveness(true, query.is_unlimited())?;
+            run.check_liveness(true, query.is_unlimited());
         }
-        Ok(())
     }
 
     /// Returns whether the search for violations is a plain one, which visits the same states as that for liveness.
@@ -75,6 +72,12 @@ struct Searched {
     bounds: Vec<Omission>,
 }
 
+impl Searched {
+    fn of(results: Results, answers: Answers) -> Self {
+        Self { results, answers, usages: Vec::new(), ends: Usage::Unknown, bounds: Vec::new() }
+    }
+}
+
 /// A question with its answer. That for deadlock has no property.
 struct Finding<'a> {
     key: Key,
@@ -85,7 +88,7 @@ struct Finding<'a> {
 
 impl Run<'_> {
     /// Checks the liveness properties at one pace, and deadlock if that is open.
-    fn check_liveness(&mut self, is_lazy: bool, has_default_limit: bool) -> Result<(), QueryError> {
+    fn check_liveness(&mut self, is_lazy: bool, has_default_limit: bool) {
         let query = self.query;
         let ledger = &self.report.ledger;
 
@@ -101,7 +104,7 @@ impl Run<'_> {
         let (numbers, properties): (Vec<usize>, Vec<Liveness>) =
             query.liveness.iter().cloned().enumerate().filter(is_asked).unzip();
         if stuck.is_none() && properties.is_empty() {
-            return Ok(());
+            return;
         }
 
         let questions = Questions {
@@ -114,7 +117,7 @@ impl Run<'_> {
             stops_early: has_default_limit && !query.accept_bound,
             announce_drops: (!query.no_weaker_links).then(|| query.on_weaker_links.unwrap_or(|| {})),
         };
-        let mut searched = self.search_liveness(questions, is_lazy)?;
+        let mut searched = self.search_liveness(questions, is_lazy);
 
         let mut findings = Vec::new();
         if let Some(answer) = searched.answers.deadlock.take() {
@@ -139,36 +142,30 @@ impl Run<'_> {
         } else {
             self.fail_liveness(&findings, searched.results, is_lazy);
         }
-        Ok(())
     }
 
-    fn search_liveness(&mut self, questions: Questions<'_>, is_lazy: bool) -> Result<Searched, QueryError> {
-        let query = self.query;
+    fn search_liveness(&mut self, questions: Questions<'_>, is_lazy: bool) -> Searched {
         self.announce_with("deadlocks and liveness violations", "breadth first", is_lazy);
+        let search = match self.begin(&self.settings, is_lazy) {
+            Ok(search) => search,
+            Err(results) => return Searched::of(*results, Answers::default()),
+        };
+        let (results, answers) = liveness::check(&search.starts, &search.config, questions);
 
-        let mut answers = Answers::default();
-        let mut usages = Vec::new();
-        let mut ends = Usage::Unknown;
-        let mut bounds = Vec::new();
-        let mut warnings = Warnings::default();
-        let results =
-            self.search((&self.settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
-                let results;
-                (results, answers) = liveness::check(starts, &config, questions);
-                if results.verdict.is_without_finding() {
-                    let start = &starts[0];
-                    usages = questions.properties.iter().map(|it| vacuity::of_liveness(it, start)).collect();
-                    ends = vacuity::of_ends(questions.stuck, start);
-                    bounds.extend(omission::of_budgets(&answers.actions));
-                    bounds.extend(omission::of_capacity(query, answers.is_cut_by_capacity));
-                    bounds.extend(omission::of_prunes(query, &results.coverage));
-                    bounds.extend(omission::of_fairness(query, &answers.actions, &results.coverage));
-                }
-                Ok(results)
-            })?;
+        let mut searched = Searched::of(results, answers);
+        if searched.results.verdict.is_without_finding() {
+            let Searched { results, answers, usages, ends, bounds } = &mut searched;
+            let start = &search.starts[0];
+            *usages = questions.properties.iter().map(|it| vacuity::of_liveness(it, start)).collect();
+            *ends = vacuity::of_ends(questions.stuck, start);
+            bounds.extend(omission::of_budgets(&answers.actions));
+            bounds.extend(omission::of_capacity(self.query, answers.is_cut_by_capacity));
+            bounds.extend(omission::of_prunes(self.query, &results.coverage));
+            bounds.extend(omission::of_fairness(self.query, &answers.actions, &results.coverage));
+        }
 
-        self.report.ledger.warnings.merge(warnings);
-        Ok(Searched { results, answers, usages, ends, bounds })
+        searched.results = self.end(search, searched.results, &mut Vec::new());
+        searched
     }
 
     /// Reports a search that has found a failure, or was canceled.

@@ -8,9 +8,10 @@ pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
 mod covered;
+mod established;
 pub(crate) mod faults;
 mod goals;
-pub(crate) mod keep_going;
+mod keep_going;
 mod ledger;
 mod liveness;
 pub(crate) mod obligation;
@@ -19,6 +20,7 @@ pub(crate) mod refusal;
 pub(crate) mod report;
 mod run;
 mod safety;
+mod search;
 pub(crate) mod start;
 mod text;
 mod totals;
@@ -31,12 +33,13 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, Mutex};
 
-use framework::testing::{Guidance, Predicate, Requirements, Scenario, Tracker};
+use framework::testing::{Guidance, Predicate, Scenario, Tracker};
 
 use self::auto::TurnOptions;
 use self::faults::ImpliedCrash;
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
+use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
@@ -52,9 +55,10 @@ pub enum Strategy {
     /// Breadth-first search: can exhaust a system, and finds a shortest counterexample.
     #[default]
     Bfs,
-    /// [Random walks](crate::random_dfs).
+    /// Random walks, each to [`max_depth`](Settings::max_depth), or for 1,000 events without one. They reach depths that no breadth-first
+    /// search does, and prove nothing.
     Random,
-    /// [Guided walks](crate::guided), which also check progress after healing.
+    /// Guided walks, which look for bugs deep in a large system, and check progress after healing; see `docs/guided-search.md`.
     Guided,
     /// Guided walks in turns with a breadth-first search, which is reduced once that pays. [`Query::run_drawn`] spreads them over many
     /// systems.
@@ -133,10 +137,30 @@ pub struct Query {
     pub seed: u64,
     /// The hints for guided walks. Other strategies list its healing property as left out.
     pub guidance: Guidance,
-    /// Whether a breadth-first search [drops dominated states](crate::BreadthFirst::reduce).
+    /// Whether a breadth-first search drops a state when another has the same local states and at least its messages.
+    ///
+    /// An exhausted search has still checked every reachable tuple of local states, and every step between two of them. If
+    /// that is not enough for the settings (a predicate reads the network, depth is limited, deadlocks are looked for), the
+    /// search runs without the reduction, and [`Details::reduction`](crate::Details::reduction) says why.
+    ///
+    /// Traces are real and minimized, but need not be the shortest; of several findings, another may come first. Depths
+    /// leave out steps that only send. A spent budget leaves no depth complete, and a missed goal has no nearest state.
     pub reduce: bool,
-    /// Whether the search [continues after a failure](crate::keep_going).
+    /// Whether it searches again after a failure, ignoring those that it has found, until there is no new one.
+    ///
+    /// | failure | distinct by | afterwards |
+    /// |---|---|---|
+    /// | violation | the name of the invariant or monitor | it is not checked, and violating states are expanded |
+    /// | panic of a handler | its source location | steps that panic there are not taken |
+    /// | deadlock or livelock | only one is reported | liveness is not checked |
+    ///
+    /// A step that is not taken may be the only way forward, so liveness is not checked after a panic either.
+    /// [`max_time`](Settings::max_time) covers all searches together; the other limits apply to each.
     pub keep_going: bool,
+    /// The failures that earlier turns of [`Strategy::Auto`] have reported.
+    ignored: Ignored,
+    /// Whether clients only run at their own pace. Otherwise a search that finds nothing is repeated with lazy ones.
+    pub keeps_pace: bool,
     /// `None` unless [`Strategy::Auto`] runs this query as one of its searches.
     turn: Option<TurnOptions>,
     /// Whether [`Strategy::Auto`] keeps to the system's own links. Otherwise it also tries the proof on links that lose, duplicate or
@@ -183,7 +207,8 @@ pub struct Query {
 
     /// The number of random walks.
     pub probes: Option<u64>,
-    /// A [limit on the work](crate::BreadthFirst::max_handler_calls) of a breadth-first search.
+    /// A limit on the work of a breadth-first search: soon after this many handler calls, at the same point on every machine, it ends as if
+    /// its budget of states were spent. In a narrow, deep space, calls grow with the square of the states.
     pub max_handler_calls: Option<u64>,
     /// Whether reaching a limit on depth, states, walks or time is a pass. Running out of memory never is, unless the walks of
     /// [`Strategy::Auto`] continue to another limit.
@@ -210,7 +235,7 @@ impl Query {
         Self { settings, ..Self::default() }
     }
 
-    /// Returns a query for the properties and goals of a scenario.
+    /// Returns a query for the safety properties and goals of a scenario.
     pub fn of(scenario: &Scenario) -> Self {
         let settings = Settings {
             invariants: scenario.invariants.clone(),
@@ -221,19 +246,19 @@ impl Query {
         Self { reachable: scenario.goals.clone(), ..Self::new(settings) }
     }
 
-    /// Adds the requirements of a system. Call it last.
+    /// Adds the assumptions, the end states and the liveness properties of a scenario. Call it last.
     ///
     /// A required liveness property is an [omission](crate::Omission::Unchecked) if the query ends at a goal, or if a prune leaves it open
     /// and the query [accepts bounds](Self::accept_bound).
-    pub fn require(&mut self, requirements: &Requirements) {
-        self.assumptions.extend_from_slice(&requirements.assumptions);
-        self.end.clone_from(&requirements.end);
+    pub fn require(&mut self, scenario: &Scenario) {
+        self.assumptions.extend_from_slice(&scenario.assumptions);
+        self.end.clone_from(&scenario.end);
 
         let first = self.liveness.len();
-        for (trigger, response) in &requirements.leads_to {
+        for (trigger, response) in &scenario.leads_to {
             self.liveness.push(Liveness::LeadsTo(trigger.clone(), response.clone()));
         }
-        self.liveness.extend(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways));
+        self.liveness.extend(scenario.eventually_always.iter().cloned().map(Liveness::EventuallyAlways));
         self.required.extend(first..self.liveness.len());
     }
 
@@ -248,9 +273,9 @@ impl Query {
         self.required.clear();
     }
 
-    /// Returns the [profile](fn@crate::profile) of the states within the query's limits and assumptions.
+    /// Visits the states within the query's prunes, limits and assumptions, and finds the causes of their number.
     pub fn profile(&self, start: &State) -> Profile {
-        profile::assuming(start, &self.settings, &self.assumptions)
+        profile::of(start, &self.settings, &self.assumptions)
     }
 
     /// Returns the goals that end the search, and then the other reachable ones.

@@ -39,7 +39,6 @@ impl Warnings {
 
     /// Adds what the options, the nodes and the properties show after a search from `start`.
     pub(super) fn collect(&mut self, query: &Query, start: &State, config: &Config) {
-        self.setup.extend(query.settings.check_addresses(start.addresses()).err());
         self.setup.extend(start.locals.iter().flat_map(|local| local.node.warnings()).map(str::to_owned));
         if query.capacity.is_some() && !start.links().consume() {
             self.add(

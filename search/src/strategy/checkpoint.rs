@@ -622,15 +622,13 @@ mod tests {
         settings.stuck = Some(vec![Predicate::holds("done", |_| true)]);
         settings.delivery.link(Address::server(1), Address::client(1), false);
         settings.faults.crashes(2).restarts(1).only_servers(&[Address::server(3)]);
-        settings.faults.ignored.add_panic("no leader, at a.rs:1");
         assert_eq!(
             settings_text(&settings, true),
             "Settings { invariants: [Predicate(safe)], step_invariants: [StepPredicate(steady)], \
              monitors: [Monitor(orderly)], goals: [], prunes: [], stuck: Some([Predicate(done)]), \
              delivery: Delivery { links: {(server1, client1): false}, senders: {}, receivers: {}, network: true, \
              node_timers: {}, timers: true }, \
-             faults: Faults { crashes: 2, restarts: 1, nodes: {server3: true}, spares_other_servers: true, \
-             ignored: Ignored { panics: {\"a.rs:1\"}, liveness: false } }, \
+             faults: Faults { crashes: 2, restarts: 1, nodes: {server3: true}, spares_other_servers: true }, \
              max_depth: None, max_states: None, max_time: None, max_memory: None, threads: None, .. }, true, false, 1, reduce"
         );
     }

@@ -12,7 +12,6 @@ use crate::config::Config;
 use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::{Budget, Results};
-use crate::settings::Settings;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::random::Random;
@@ -31,37 +30,28 @@ const THREAD_BYTES: usize = 2 * table::BYTES_MAX;
 /// The number of first steps of a search whose probes check everything. A small search thus samples nothing.
 const CAREFUL_STEPS: u64 = 1_500;
 
-/// The settings that only a random search has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RandomDfs {
-    /// The seed. Probe `k` draws from a generator seeded with a mixture of it and `k`.
-    pub seed: u64,
-    /// The number of probes; without it some other budget has to end the search.
-    pub probes: Option<u64>,
-}
-
-/// Searches by random probes from `start`, each to [`max_depth`](Settings::max_depth) (without one, for 1,000 events) or
+/// Searches by random probes from `start`, each to [`max_depth`](crate::Settings::max_depth) (without one, for 1,000 events) or
 /// until nothing can change any more. It reaches depths that no breadth-first search does, and proves nothing: without a
 /// finding it ends with a spent budget.
 ///
 /// Every event that changes something may be next. A message that has arrived before is less likely than one that has not:
 /// duplicates and late messages are part of a probe, but it does not consist of them.
 ///
-/// Checks are sampled, as in a [guided](fn@crate::guided) search. An event that changes nothing may count as a step, unless
+/// Checks are sampled, as in a [guided](super::guided) search. An event that changes nothing may count as a step, unless
 /// the number of probes is given, they are at most 32 events long, or the search looks for stuck states.
 ///
 /// The way of a probe depends only on the seed and its number. If several probes have a finding, the one with the least
-/// number is reported. Prunes end a probe.
+/// number is reported. Prunes end a probe. Also returns what became of the actions.
 ///
 /// Source: DSLabs `Search.dfs` (its `RandomDFS`), with a seed.
-pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Results {
-    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), random).0
-}
-
-/// Does the work of [`random_dfs`]. Also returns what became of the actions.
-pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> (Results, Vec<ActionUse>) {
+pub(crate) fn search(
+    start: &State,
+    settings: &Config,
+    seed: u64,
+    probes: Option<u64>,
+) -> (Results, Vec<ActionUse>) {
     let begun = Instant::now();
-    let (plan, mut all) = match prepare(start, settings, random.seed) {
+    let (plan, mut all) = match prepare(start, settings, seed) {
         Ok(prepared) => prepared,
         Err(results) => return (*results, Vec::new()),
     };
@@ -69,7 +59,7 @@ pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> (Re
     all.end = all.end.or_else(|| interruption(settings, begun).map(End::Verdict));
     if all.end.is_none() {
         let search = Search::new(Arc::clone(&plan), THREAD_BYTES, begun);
-        all = run_blocks(search, all, random.probes);
+        all = run_blocks(search, all, probes);
     }
 
     let actions = ActionUse::of_walks(start, &all.tally.actions);

@@ -1,13 +1,12 @@
 //! Searches one scenario for its known findings and its goal.
 
 use std::cell::RefCell;
-use std::slice;
 use std::time::Duration;
 
 use cpu_time::ProcessTime;
-use foreign::{Checked, Host, Identity};
+use foreign::{Checked, Host, Hosted, Identity};
 use framework::testing::{Links, System, SystemError};
-use search::{Query, QueryError, Results, Search, Settings, Start, Verdict};
+use search::{Prepared, Query, QueryError, Results, Settings, Start, Verdict};
 
 use crate::scenario::Scenario;
 
@@ -55,23 +54,31 @@ impl<'a> Study<'a> {
         let verdict = query.run(&self)?.results.verdict;
         Ok((log, matches!(verdict, Verdict::GoalFound { .. })))
     }
-}
 
-impl Start for Study<'_> {
-    fn search(&self, settings: &Settings, search: Search<'_>, _: &mut Vec<String>) -> Results {
+    fn note(&self, checked: Checked) -> Results {
         let log = &mut *self.log.borrow_mut();
-        log.settings = settings.clone();
-        if log.missing.is_empty() && !self.scenario.findings.is_empty() && !log.searches.is_empty() {
-            return Verdict::Canceled.into();
-        }
-        let strategy = |start: &_, settings: &_| search(slice::from_ref(start), settings);
-        let checked = foreign::check(self.identity, |host| self.system(host), settings, strategy);
-        let checked = checked.expect("every scenario starts");
         let verdict = checked.results.verdict.to_string();
         // A liveness failure is replayed, but never counts as confirmed.
         let is_real = checked.confirmed || matches!(checked.results.verdict, Verdict::Livelock { .. });
         log.missing.retain(|finding| !(is_real && verdict.contains(finding)));
         log.searches.push((checked.clone(), self.began.elapsed()));
         checked.results
+    }
+}
+
+const STARTS: &str = "every scenario starts";
+
+impl Start for Study<'_> {
+    fn prepare(&self, settings: &Settings) -> Result<Prepared<'_>, Box<Results>> {
+        let log = &mut *self.log.borrow_mut();
+        log.settings = settings.clone();
+        if log.missing.is_empty() && !self.scenario.findings.is_empty() && !log.searches.is_empty() {
+            return Err(Box::new(Verdict::Canceled.into()));
+        }
+
+        let hosted = Hosted::new(self.identity, |host: &Host| self.system(host), settings).expect(STARTS);
+        let (states, max_memory) = (vec![hosted.start.clone()], Some(hosted.max_memory));
+        let review = |results, _: &mut Vec<String>| self.note(hosted.review(results).expect(STARTS));
+        Ok(Prepared { states, max_memory, review: Box::new(review) })
     }
 }

@@ -6,6 +6,7 @@ pub mod dice;
 pub mod disk;
 pub mod faults;
 pub mod processes;
+pub mod queries;
 pub mod results;
 pub mod sample;
 pub mod times;

@@ -7,6 +7,7 @@ use framework::Address;
 use framework::testing::predicate::Part;
 use search::{FinishAnswer, ProfileItem, Settings};
 use search_tests::dice::Dice;
+use search_tests::queries::{bfs, can_always_finish};
 use search_tests::results::fingerprint;
 use search_tests::sample::systems;
 
@@ -80,8 +81,7 @@ fn the_nearest_miss_is_that_of_the_enumerator() {
         let goal =
             (0..).zip(&claims).map(|(number, claim)| claim.predicate(program, &format!("part {number}")));
         let settings = question.query(&case).settings.goal(goal.reduce(|all, part| all.and(&part)).unwrap());
-        let results =
-            with_any_threads(&settings, |settings| search::bfs(&case.starts[0], settings), fingerprint);
+        let results = with_any_threads(&settings, |settings| bfs(&case.starts[0], settings), fingerprint);
         let near = &results.missed.as_ref().unwrap().goals[0];
         assert_eq!(
             (distance(&claims, program, &near.state.view()), near.missing().count()),
@@ -106,7 +106,7 @@ fn the_nearest_miss_is_that_of_the_enumerator() {
         assert_eq!(counted.collect::<BTreeMap<_, _>>(), expected);
 
         // States that a budget cuts do not count.
-        let results = search::bfs(&case.starts[0], &settings.max_states(depths.len() as u64 / 2 + 1));
+        let results = bfs(&case.starts[0], &settings.max_states(depths.len() as u64 / 2 + 1));
         let near = &results.missed.as_ref().unwrap().goals[0];
         assert!(near.parts.iter().all(|part| part.asked <= results.stats.states));
         assert!(!matches!(claims[0], Claim::Among(_)) || near.parts[0].asked == results.stats.states);
@@ -152,7 +152,7 @@ fn traps_are_counted_as_by_the_enumerator() {
         traps = Vec::from_iter(visited(traps));
         let found = with_any_threads(
             &question.query(&case).settings,
-            |settings| search::can_always_finish(&case.starts[0], settings, &predicate),
+            |settings| can_always_finish(&case.starts[0], settings, &predicate),
             |found| format!("{:?}", found.answer),
         );
         assert_eq!(found.search.stats.states, searched);
@@ -246,7 +246,7 @@ fn a_profile_counts_what_the_enumerator_counts() {
         let question = Question::default();
         let visited = question.judge(&case).depths;
         let settings = case.setup.settings();
-        let profile = |settings: &Settings| search::profile(&case.starts[0], settings);
+        let profile = |settings: &Settings| search::Query::new(settings.clone()).profile(&case.starts[0]);
         let whole = with_any_threads(&settings, profile, |profile| format!("{:?}", profile.rows));
         assert_eq!(whole.states, visited.len() as u64);
         assert!(whole.rows.is_sorted_by_key(|row| row.without));

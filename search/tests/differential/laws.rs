@@ -9,6 +9,7 @@ use framework::linearizability::Monitor;
 use framework::testing::{Guidance, Healing, Pace, Predicate, System, View};
 use search::{
     Conclusion, Liveness, Obligation, ObligationKind as Kind, Omission, Query, Results, Status, Strategy,
+    Unsearched,
 };
 use search_tests::dice::Dice;
 use search_tests::sample::{Doing, systems};
@@ -190,10 +191,14 @@ impl Question {
                 harmless.strategy = Strategy::Auto;
                 let mut own = harmless.clone();
                 (own.accept_bound, own.settings.max_states) = (true, self.max_states);
-                own.run_systems(&system, &mut |turn, adapt| {
+                own.run_drawn(Some(&system), &mut |turn, adapt| {
                     let mut query = [&harmless, &query][usize::from(turn.system == place)].clone();
                     adapt(&mut query);
-                    (turn.system < 2).then(|| query.run(&system))
+                    if turn.system < 2 {
+                        query.run(&system).map_err(Unsearched::Error)
+                    } else {
+                        Err(Unsearched::Absent)
+                    }
                 })
             }
         };

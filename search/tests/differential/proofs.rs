@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use framework::testing::{Pace, Predicate, View};
-use search::{BreadthFirst, PathCursor, Query, Results, State, StepOutcome, Verdict, Weakening};
+use search::{PathCursor, Query, Results, State, StepOutcome, Verdict, Weakening};
 use search_tests::dice::Dice;
 use search_tests::sample::{Doing, systems};
 
@@ -48,7 +48,7 @@ fn compare_weaker(case: &Case, question: &Question, tally: &mut Tally) {
         let Query { mut settings, assumptions, .. } = query(case, question, &comparison);
         settings.prunes.extend(assumptions.iter().map(Predicate::not));
 
-        if BreadthFirst::new(&settings).prove_on(weakening, &comparison.starts).is_some() {
+        if search::is_proved_on(weakening, &comparison.starts, &settings) {
             check_proof(question, &comparison);
             tally.count(format!("proved on {weakening:?}"));
         }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use framework::Address;
 use framework::testing::{Links, Predicate};
-use search::{BreadthFirst, Query, Results, Settings, State, Target, Verdict};
+use search::{Query, Results, Settings, State, Target, Verdict};
 use search_tests::dice::Dice;
 use search_tests::sample::{Doing, systems};
 
@@ -41,10 +41,7 @@ fn start(network: Network) -> State {
 }
 
 fn with_persistent_sets(network: Network, settings: &Settings) -> Results {
-    BreadthFirst::new(settings)
-        .with_persistent_sets(&[start(network)])
-        .expect("the reduction applies")
-        .results
+    search::with_persistent_sets(&[start(network)], settings).expect("the reduction applies")
 }
 
 /// Returns a predicate that always holds, and the tuples that it has seen.
@@ -138,8 +135,8 @@ fn persistent_sets_find_a_pair_of_local_states_exactly_if_it_occurs() {
 
             let of_all = Predicate::holds("apart", move |view| !has_pair(&tuple(view), pair));
             let settings = Settings::default().threads(1).invariant(of_all);
-            let searched = BreadthFirst::new(&settings).with_persistent_sets(&[start(network)]);
-            assert!(searched.is_none_or(|it| it.results.verdict.is_failure() == (count > 0)));
+            let results = search::with_persistent_sets(&[start(network)], &settings);
+            assert!(results.is_none_or(|it| it.verdict.is_failure() == (count > 0)));
         }
     });
     tally.require(is_sample, &["violated", "exhausted"]);
@@ -170,11 +167,12 @@ fn persistent_sets_have_the_verdict_of_systems_with_other_features() {
             let Query { mut settings, assumptions, .. } = question.query(&case);
             settings.prunes.extend(assumptions.iter().map(Predicate::not));
 
-            let Some(searched) = BreadthFirst::new(&settings).with_persistent_sets(&comparison.starts) else {
+            let Some(Results { verdict, trace, .. }) =
+                search::with_persistent_sets(&comparison.starts, &settings)
+            else {
                 tally.count("off");
                 continue;
             };
-            let Results { verdict, trace, .. } = searched.results;
             assert_eq!(verdict == Verdict::Exhausted, comparison.answer.first().is_none(), "{verdict}");
             trace.inspect(|trace| _ = case.follow(trace));
             tally.count(verdict.word());

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use framework::testing::{Predicate, StepPredicate};
-use search::{Budget, RandomDfs, Settings, State, Verdict};
+use search::{Budget, Settings, State, Verdict};
 use search_tests::dice::Dice;
+use search_tests::queries::{bfs, random_dfs};
 use search_tests::sample::systems;
 use trace::file::{Happening, Origin};
 use trace::model::pending;
@@ -56,7 +57,7 @@ fn predicates_see_each_state_and_each_step_once() {
             true
         }));
         let (settings, steps) = record_steps(settings.threads(1 + seed as usize % 3));
-        assert_eq!(search::bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
+        assert_eq!(bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
         let expected = answer.depths.keys().map(|state| worlds[*state].whole());
         assert!(sorted(states.lock().unwrap().drain(..)) == sorted(expected), "other states");
         let expected = answer.expanded.iter().flat_map(|&state| {
@@ -87,7 +88,7 @@ fn lost_messages_stand_in_for_the_crashes_that_a_search_skips() {
             noted.lock().unwrap().insert(view.sight());
             true
         }));
-        assert_eq!(search::bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
+        assert_eq!(bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
 
         let worlds = &case.with_all_crashes().worlds;
         assert_eq!(*seen.lock().unwrap(), worlds.iter().map(Observable::sight).collect());
@@ -105,7 +106,7 @@ fn a_walk_takes_the_steps_of_the_enumerator() {
         let question = Question { max_depth: Some(25), ..Question::open(&case) };
         let Graph { worlds, edges, .. } = &case.graph;
         let (settings, steps) = record_steps(question.query(&case).settings);
-        let results = search::random_dfs(&case.starts[0], &settings, RandomDfs { seed, probes: Some(1) });
+        let results = random_dfs(&case.starts[0], &settings, seed, Some(1));
         assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Probes));
         let steps = steps.lock().unwrap();
         let Some((first, ..)) = steps.first() else { return tally.count("no step") };
@@ -141,10 +142,7 @@ fn the_verdict_of_a_step_invariant_names_the_event() {
     let case = (0..).map(plain_case).find(|case| case.graph.starts == 1).unwrap();
     let settings =
         case.setup.settings().step_invariant(StepPredicate::new("nothing changes", |_| false.into()));
-    let walks = RandomDfs { seed: 0, probes: Some(3) };
-    for results in
-        [search::bfs(&case.starts[0], &settings), search::random_dfs(&case.starts[0], &settings, walks)]
-    {
+    for results in [bfs(&case.starts[0], &settings), random_dfs(&case.starts[0], &settings, 0, Some(3))] {
         let Verdict::Violated { invariant, outcome } = &results.verdict else {
             panic!("{}", results.verdict)
         };
@@ -169,7 +167,7 @@ fn a_second_stage_starts_from_all_goal_states() {
         let dice = &mut Dice::new(seed);
         let first = Question { goals: vec![Claim::draw(case.setup.program, dice)], ..Question::default() };
         let Some((Finding::Goal(_), 1..)) = first.judge(&case).first() else { return };
-        let mut states = search::bfs(&case.starts[0], &first.query(&case).settings).goal_states;
+        let mut states = bfs(&case.starts[0], &first.query(&case).settings).goal_states;
         if !case.has(Crashes) && dice.once_in(3) {
             states.push(case.starts[0].clone());
             tally.count("starts of different depths");
@@ -218,7 +216,7 @@ fn a_trace_file_shows_the_network_of_every_state() {
         let last = Claim::Among(1 << case.graph.worlds.last().unwrap().summary());
         let question = Question { never: vec![last], ..Question::default() };
         let settings = Settings { minimize: false, ..question.query(&case).settings };
-        let results = search::random_dfs(&case.starts[0], &settings, RandomDfs { seed, probes: Some(5) });
+        let results = random_dfs(&case.starts[0], &settings, seed, Some(5));
         let Some(file) = search::record::record(&results, &settings, Origin::default(), "random") else {
             return;
         };

@@ -5,13 +5,14 @@ use allocator as _;
 use framework::Address;
 use framework::testing::{Lab, LabOptions, System, predicate};
 use search::{Budget, Results, Settings, State, Verdict};
+use search_tests::queries::bfs;
 use serde_json::Value;
 
 /// The rows counted by DSLabs, each with its options and the number of new states at every depth.
 const ROWS: &str = include_str!("dslabs-counts.json");
 
 fn search(system: &System, settings: &Settings) -> Results {
-    search::bfs(&State::initial(system).unwrap(), settings)
+    bfs(&State::initial(system).unwrap(), settings)
 }
 
 fn pingpong(clients: u64, pings: u64) -> System {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use framework::testing::{Lab, LabOptions, Predicate, System, predicate};
 use framework::{Address, Context, Node};
 use search::{FinishAnswer, Held, Settings, State, Verdict};
+use search_tests::queries::{bfs, can_always_finish};
 use serde::{Deserialize, Serialize};
 
 /// Sends a request to all servers and gives up, although it could do more.
@@ -77,7 +78,7 @@ fn obstacles_are_listed() {
     let settings = Settings::default().goal(all_asked).prune(Predicate::never()).with_delivery(|delivery| {
         delivery.receiver(Address::server(3), false).node_timers(Address::server(2), false);
     });
-    let results = search::bfs(&askers(), &settings);
+    let results = bfs(&askers(), &settings);
     assert_eq!(results.verdict, Verdict::Exhausted);
     let missed = results.missed.unwrap();
     let [near] = &missed.goals[..] else { panic!("one goal") };
@@ -104,17 +105,17 @@ fn obstacles_are_listed() {
     assert_eq!(obstacles.prunes, [("false".to_owned(), 0)]);
 
     // Before the first event.
-    let results = search::bfs(&askers(), &settings.clone().max_depth(0));
+    let results = bfs(&askers(), &settings.clone().max_depth(0));
     let obstacles = results.missed.unwrap().obstacles;
     assert_eq!(obstacles.never_fired, ["Soon of server1", "Soon of server3"]);
     assert_eq!(obstacles.never_delivered.len(), 8, "{obstacles:?}");
 
     // Without a missed goal, or with the explanation switched off, the results contain no obstacles.
     let some = Predicate::holds("some", |view| view.nodes::<Asker>().any(|(_, asker)| asker.asked));
-    assert!(search::bfs(&askers(), &Settings::default().goal(some)).missed.is_none());
-    assert!(search::bfs(&askers(), &Settings::default()).missed.is_none());
+    assert!(bfs(&askers(), &Settings::default().goal(some)).missed.is_none());
+    assert!(bfs(&askers(), &Settings::default()).missed.is_none());
     let quiet = Settings { explain_missed: false, ..settings };
-    assert!(search::bfs(&askers(), &quiet).missed.is_none());
+    assert!(bfs(&askers(), &quiet).missed.is_none());
 }
 
 #[test]
@@ -123,7 +124,7 @@ fn a_part_that_panics_by_itself_is_missing() {
         view.nodes::<Asker>().all(|(_, a)| a.others.is_empty())
     });
     let fragile = Predicate::holds("fragile", |_| panic!("no server was asked"));
-    let results = search::bfs(&askers(), &Settings::default().goal(asked.and(&fragile)));
+    let results = bfs(&askers(), &Settings::default().goal(asked.and(&fragile)));
     let missed = results.missed.unwrap();
     let reasons: Vec<&str> =
         missed.goals[0].missing().map(|part| part.nearest.as_ref().unwrap().reason()).collect();
@@ -142,7 +143,7 @@ fn an_invariant_over_nodes_that_never_change_is_vacuous() {
         let others = vec![Address::server(i % 4 + 1)];
         system.add(Address::server(i), Asker { others, asked: false }).unwrap();
     }
-    let results = search::bfs(&State::initial(&system).unwrap(), &settings);
+    let results = bfs(&State::initial(&system).unwrap(), &settings);
     assert_eq!(results.stats.states, 16);
     assert_eq!(results.coverage.vacuous_invariants, ["watchers are well"]);
 }
@@ -159,27 +160,27 @@ fn pingpong(clients: u16) -> State {
 #[test]
 fn a_healed_network_is_tried_where_a_budget_ended_the_search() {
     let done = predicate::clients_done();
-    let result = search::can_always_finish(&pingpong(2), &Settings::default(), &done);
+    let result = can_always_finish(&pingpong(2), &Settings::default(), &done);
     assert!(matches!(result.answer, FinishAnswer::Always { goal_states: 9 }), "{:?}", result.answer);
     // In such a run, disabled links are on again, and lost messages are sent again.
     let settings = Settings::default().max_depth(4).with_delivery(|delivery| {
         delivery.link(Address::server(1), Address::client(2), false);
     });
-    let result = search::can_always_finish(&pingpong(2), &settings, &done);
+    let result = can_always_finish(&pingpong(2), &settings, &done);
     let FinishAnswer::NotDecided { reason, probe: Some(probe) } = result.answer else {
         panic!("{:?}", result.answer);
     };
     assert!(reason.starts_with("the search was not complete: the successors of "), "{reason}");
     assert!(probe.sampled > 2 && probe.reached == probe.sampled, "{probe:?}");
     // An impossible goal is not reached, however long the clients try.
-    let result = search::can_always_finish(&pingpong(2), &settings, &Predicate::never());
+    let result = can_always_finish(&pingpong(2), &settings, &Predicate::never());
     let FinishAnswer::NotDecided { probe: Some(probe), .. } = result.answer else { panic!("it is cut") };
     assert_eq!(probe.reached, 0);
     // Without any possible event there is a trap from the start.
     let off = Settings::default().with_delivery(|delivery| {
         delivery.network(false).timers(false);
     });
-    let FinishAnswer::Trap(trap) = search::can_always_finish(&pingpong(2), &off, &done).answer else {
+    let FinishAnswer::Trap(trap) = can_always_finish(&pingpong(2), &off, &done).answer else {
         panic!("nothing happens");
     };
     assert_eq!((trap.traps, trap.at_rest, trap.goal_states, trap.trace.events.len()), (1, 1, 0, 0));
@@ -188,11 +189,11 @@ fn a_healed_network_is_tried_where_a_budget_ended_the_search() {
 #[test]
 fn the_steps_between_states_count_against_the_memory_limit() {
     let done = predicate::clients_done();
-    let all = search::can_always_finish(&pingpong(4), &Settings::default(), &done);
+    let all = can_always_finish(&pingpong(4), &Settings::default(), &done);
     assert!(matches!(all.answer, FinishAnswer::Always { .. }));
     // Enough for the states, but not for another five bytes for each.
     let settings = Settings { max_memory: Some(all.search.stats.bytes + 1000), ..Settings::default() };
-    let result = search::can_always_finish(&pingpong(4), &settings, &done);
+    let result = can_always_finish(&pingpong(4), &settings, &done);
     assert_eq!(result.search.verdict, Verdict::Exhausted);
     let FinishAnswer::NotDecided { reason, probe: None } = result.answer else {
         panic!("{:?}", result.answer)

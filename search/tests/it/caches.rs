@@ -3,6 +3,7 @@
 use framework::testing::{Predicate, System};
 use framework::{Address, Context, Node};
 use search::{Settings, State};
+use search_tests::queries::bfs;
 use serde::{Deserialize, Serialize};
 
 use crate::reduced::{reduce_in_all_ways, tuples};
@@ -48,7 +49,7 @@ fn counters(count: u16) -> State {
 fn known_local_states_with_a_new_message_are_checked() {
     let silent = Predicate::holds("silent", |view| !view.any_message(|_, _, message: &u8| *message == 3));
     let settings = Settings::default().invariant(Predicate::always()).invariant(silent);
-    let found = search::bfs(&counters(1), &settings);
+    let found = bfs(&counters(1), &settings);
     assert_eq!((found.verdict.word(), found.stats.depth), ("violated", 2));
 }
 
@@ -63,7 +64,7 @@ fn a_reduced_search_follows_a_predicate_that_reads_more_nodes_later() {
         let settings = Settings { symmetry, ..Settings::default() }.invariant(unfinished);
         let searched = reduce_in_all_ways(&[counters(3)], &settings, way);
         assert_eq!(searched.results.verdict.word(), "violated");
-        assert!(tuples(&searched).is_some(), "{:?}", searched.reduction);
+        assert!(tuples(&searched).is_some(), "{:?}", searched.details.reduction);
     }
 }
 

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use framework::testing::{Action, Guidance, Links, Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Data, Durable, Node};
-use search::{BreadthFirst, PathCursor, RandomDfs, Results, Settings, State, StepOutcome, Verdict};
+use search::{PathCursor, Results, Settings, State, StepOutcome, Verdict};
+use search_tests::queries::{self, bfs, guided, random_dfs};
 use serde::{Deserialize, Serialize};
 
 const A: Address = Address::server(1);
@@ -73,8 +74,7 @@ fn find(
 ) -> Results {
     let settings = settings.invariant(Predicate::holds("fine", move |view| !is_bad(view)));
     let starts = [State::initial(system).unwrap()];
-    let (plain, reduced) =
-        (search::bfs(&starts[0], &settings), BreadthFirst::new(&settings).reduce(true).run(&starts));
+    let (plain, reduced) = (bfs(&starts[0], &settings), queries::reduced(&starts, &settings));
     assert_eq!(plain.verdict.word(), reduced.results.verdict.word());
     plain
 }
@@ -116,10 +116,7 @@ impl<const FROM: u8> Script for Boot<FROM> {
 
 /// Returns the results of a random and of a guided search.
 fn walked(start: &State, settings: &Settings) -> [Results; 2] {
-    [
-        search::random_dfs(start, settings, RandomDfs { seed: 1, probes: Some(300) }),
-        search::guided(start, settings, &Guidance::default(), 1).results,
-    ]
+    [random_dfs(start, settings, 1, Some(300)), guided(start, settings, &Guidance::default(), 1).results]
 }
 
 #[test]
@@ -128,7 +125,7 @@ fn no_step_invariant_sees_a_crash_in_init() {
     let trace = find(&system, crashes(1), |view| view.durable(A).is_none()).trace.unwrap();
     let kept = StepPredicate::new("kept", |step| step.after.durable(A).is_some().into());
     let settings = crashes(1).restarts(0).max_depth(1).step_invariant(kept);
-    assert!(!search::bfs(&trace.start, &settings).verdict.is_failure());
+    assert!(!bfs(&trace.start, &settings).verdict.is_failure());
 
     let mut cursor = PathCursor::new(settings, &trace.start);
     assert_eq!(cursor.step(&trace.events[0]), StepOutcome::Passed);
@@ -175,10 +172,9 @@ fn a_crash_falls_inside_init_and_recover() {
         !log::<Boot<2>>(view, B).contains(&2)
             || view.durable(A).is_some_and(|saved| saved.to::<u8>().unwrap() >= 2)
     });
-    let (start, walks) =
-        (State::initial(&system::<Boot<2>>(2)).unwrap(), RandomDfs { seed: 1, probes: Some(300) });
+    let start = State::initial(&system::<Boot<2>>(2)).unwrap();
     assert!(
-        events(&search::random_dfs(&start, &crashes(2).invariant(unsaved), walks))
+        events(&random_dfs(&start, &crashes(2).invariant(unsaved), 1, Some(300)))
             .contains(&interrupted.to_owned())
     );
     let start = State::initial(&system::<Boot<1>>(2)).unwrap();
@@ -444,7 +440,7 @@ fn limits_of_large_systems_are_refusals() {
         let torn = Predicate::holds("whole", move |view| {
             view.durable(A).is_none_or(|saved| saved.to() != Ok(phases - 1))
         });
-        search::bfs(&State::initial(&system).unwrap(), &settings.invariant(torn)).verdict.to_string()
+        bfs(&State::initial(&system).unwrap(), &settings.invariant(torn)).verdict.to_string()
     };
     assert!(verdict(250, 15).starts_with("violated invariant; expected: whole"));
     insta::assert_snapshot!(verdict(250, 16), @"refused: on_timer(Phases) of server1 (Scripted): it persists for the 16th time, and a search of 250 nodes cannot crash it that late; spare this node, or use fewer nodes");
@@ -468,8 +464,7 @@ impl<const AT_START: bool> Script for Hashed<AT_START> {
 #[test]
 fn the_order_of_a_small_hash_set_is_noticed() {
     for _ in 0..8 {
-        let results =
-            search::bfs(&State::initial(&system::<Hashed<false>>(1)).unwrap(), &Settings::default());
+        let results = bfs(&State::initial(&system::<Hashed<false>>(1)).unwrap(), &Settings::default());
         assert!(matches!(results.verdict, Verdict::Nondeterministic(_)), "{}", results.verdict);
         let error = State::initial(&system::<Hashed<true>>(1)).unwrap_err();
         assert!(matches!(error, search::StepError::Nondeterministic(_)), "{error}");
@@ -499,11 +494,8 @@ impl Node for Leaky {
 fn a_violation_that_rests_on_a_skipped_field_says_so() {
     let verdict = |read: fn(&Leaky) -> u8| {
         let untouched = Predicate::for_each("untouched", move |_, node: &Leaky| (read(node) == 0).into());
-        search::bfs(
-            &State::initial(&alone(Leaky::default())).unwrap(),
-            &Settings::default().invariant(untouched),
-        )
-        .verdict
+        bfs(&State::initial(&alone(Leaky::default())).unwrap(), &Settings::default().invariant(untouched))
+            .verdict
     };
     let (shared, own) = (verdict(|node| node.shared.load(Ordering::Relaxed)), verdict(|node| node.own));
     assert_eq!([shared.word(), own.word()], ["nondeterministic", "violated"]);

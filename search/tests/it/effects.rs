@@ -3,6 +3,7 @@
 use framework::testing::{Action, System};
 use framework::{Address, Context, Node};
 use search::{Settings, State, Verdict};
+use search_tests::queries::bfs;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,7 +55,7 @@ fn panics_around_choices_are_findings() {
         let mut system = System::new();
         system.add(Address::server(1), node).unwrap();
         system.add_action(Action::new(())).unwrap();
-        let results = search::bfs(&State::initial(&system).unwrap(), &Settings::default());
+        let results = bfs(&State::initial(&system).unwrap(), &Settings::default());
         let Verdict::HandlerPanicked(fault) = results.verdict else { panic!("{:?}", results.verdict) };
         assert!(fault.problem.contains(expected) && fault.problem.contains("effects.rs"), "{fault}");
         format!("{:?}", results.trace.unwrap().events)

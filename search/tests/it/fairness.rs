@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use framework::testing::{Guidance, Healing, Links, Outcome, Predicate, System, View};
 use framework::{Address, Context, Node};
-use search::{FinishAnswer, Settings, State, Verdict};
+use search::{FinishAnswer, Liveness, Query, Settings, State, Verdict};
+use search_tests::queries::{self, can_always_finish};
 use serde::{Deserialize, Serialize};
 
 const NODE: Address = Address::server(1);
@@ -45,9 +46,9 @@ fn a_message_is_not_starved_by_losses_or_open_choices() {
     let done = Predicate::holds("done", |view| view.node::<Rounds>(NODE).is_some_and(|node| node.done));
     for links in [Links::Duplicating, Links::Fifo, Links::ReliableFifo] {
         let verdict = |heeds| {
-            search::livelock(&start(Rounds { heeds, done: false }, links), &Settings::default(), &done)
-                .verdict
-                .word()
+            let mut query = Query::default();
+            query.liveness.push(Liveness::Eventually(done.clone()));
+            query.run(&start(Rounds { heeds, done: false }, links)).unwrap().results.verdict.word()
         };
         // Where messages stay in the network, a round changes nothing.
         let ignored = if links.consume() { "livelock" } else { "stuck" };
@@ -104,17 +105,19 @@ fn healed_runs_honor_resets_and_choices_on_all_links() {
     for (&links, resets) in Links::ALL.iter().flat_map(|links| [(links, true), (links, false)]) {
         let (start, settings) =
             (start(Watchdog { resets, beats: 0 }, links), Settings::default().max_states(3_000));
-        let guided = search::guided(&start, &settings, &guidance, 1);
+        let guided = queries::guided(&start, &settings, &guidance, 1);
         let verdict = &guided.results.verdict;
         if resets {
-            assert!(guided.results.trace.is_none() && guided.reach.healed > Some(3), "{links}: {verdict}");
+            assert!(
+                guided.results.trace.is_none() && guided.details.reach.as_ref().unwrap().healed > Some(3),
+                "{links}: {verdict}"
+            );
         } else {
             assert!(matches!(verdict, Verdict::Livelock { .. }), "{links}: {verdict}");
             search::replay(&guided.results.trace.unwrap(), &settings.delivery).unwrap();
         }
         let answer =
-            search::can_always_finish(&start, &settings.max_depth(3), &Predicate::holds("far", is_far))
-                .answer;
+            can_always_finish(&start, &settings.max_depth(3), &Predicate::holds("far", is_far)).answer;
         let FinishAnswer::NotDecided { probe: Some(probe), .. } = answer else { panic!("{answer:?}") };
         assert_eq!(probe.reached, if resets { probe.sampled } else { 0 }, "{links}");
     }

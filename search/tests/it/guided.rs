@@ -7,7 +7,8 @@ use framework::testing::{
     Event, Guidance, Healing, Lab, LabOptions, Outcome, Predicate, System, View, Workload,
 };
 use framework::{Address, Client, Context, Node};
-use search::{Budget, Conclusion, Guided, Query, Settings, State, Strategy, Verdict};
+use search::{Budget, Conclusion, Query, Report, Settings, State, Strategy, Verdict};
+use search_tests::queries;
 use search_tests::results::fingerprint;
 use serde::{Deserialize, Serialize};
 
@@ -26,13 +27,20 @@ fn the_budget_is_exact_and_threads_change_nothing() {
         .restarts(2)
         .max_states(35_001);
     let [one, three] =
-        [1, 3].map(|threads| search::guided(&start, &settings.clone().threads(threads), &guidance, 5));
+        [1, 3].map(|threads| queries::guided(&start, &settings.clone().threads(threads), &guidance, 5));
     assert_eq!(
         (&one.results.verdict, one.results.stats.states),
         (&Verdict::BudgetSpent(Budget::States), 35_001)
     );
-    assert_eq!((fingerprint(&one.results), &one.reach), (fingerprint(&three.results), &three.reach));
-    assert!(one.reach.growing && one.reach.healed > Some(10), "{:?}", one.reach);
+    assert_eq!(
+        (fingerprint(&one.results), &one.details.reach.as_ref().unwrap()),
+        (fingerprint(&three.results), &three.details.reach.as_ref().unwrap())
+    );
+    assert!(
+        one.details.reach.as_ref().unwrap().growing && one.details.reach.as_ref().unwrap().healed > Some(10),
+        "{:?}",
+        one.details.reach.as_ref().unwrap()
+    );
 }
 
 const SERVER: Address = Address::server(1);
@@ -117,7 +125,7 @@ impl Client for Asker {
 }
 
 /// Demands progress only while the client is connected, so that its second command could hide a bug.
-fn heal(bug: Bug, settings: Settings) -> Guided {
+fn heal(bug: Bug, settings: Settings) -> Report {
     let mut system = System::new();
     system.add(SERVER, Server { bug, received: 0, applied: 0, duplicates: 0 }).unwrap();
     system.add_client(CLIENT, Asker { bug, outstanding: None }, Workload::commands([1, 2])).unwrap();
@@ -125,7 +133,7 @@ fn heal(bug: Bug, settings: Settings) -> Guided {
         let server = view.node::<Server>(SERVER).unwrap();
         if server.applied == server.received { Outcome::holds() } else { Outcome::fails("it lags") }
     });
-    search::guided(
+    queries::guided(
         &State::initial(&system).unwrap(),
         &settings.max_states(3_000),
         &Guidance::default().with_healing(healing),
@@ -150,8 +158,13 @@ fn stall(bug: Bug) -> (String, usize, Vec<State>, Vec<Event>) {
 fn a_correct_system_recovers() {
     let guided = heal(Bug::None, Settings::default().crashes(2).restarts(1));
     assert_eq!(guided.results.verdict, Verdict::BudgetSpent(Budget::States));
-    assert!(guided.reach.healed > Some(10) && !guided.reach.growing, "{:?}", guided.reach);
-    assert!(guided.recovered.unwrap().view().worker(CLIENT).unwrap().result_count() > 0);
+    assert!(
+        guided.details.reach.as_ref().unwrap().healed > Some(10)
+            && !guided.details.reach.as_ref().unwrap().growing,
+        "{:?}",
+        guided.details.reach.as_ref().unwrap()
+    );
+    assert!(guided.details.recovered.unwrap().view().worker(CLIENT).unwrap().result_count() > 0);
 }
 
 #[test]
@@ -164,9 +177,9 @@ fn a_property_may_assume_that_connected_servers_are_up() {
     let mut settings = Settings::default().crashes(2).restarts(1).max_states(500);
     settings.faults.node(SERVER, true);
     let guidance = Guidance::default().with_healing(healing);
-    let guided = search::guided(&State::initial(&system).unwrap(), &settings, &guidance, 1);
+    let guided = queries::guided(&State::initial(&system).unwrap(), &settings, &guidance, 1);
     assert_eq!(guided.results.verdict, Verdict::BudgetSpent(Budget::States));
-    assert!(guided.reach.healed > Some(0), "no run restarted the server");
+    assert!(guided.details.reach.as_ref().unwrap().healed > Some(0), "no run restarted the server");
 }
 
 #[test]
@@ -194,7 +207,7 @@ fn a_late_run_fails_only_if_it_stays_stuck() {
     // With ten retries a second, the response takes 200 s or 400 s.
     let late = heal(Bug::Slow(2_000), Settings::default());
     assert_eq!(late.results.verdict, Verdict::BudgetSpent(Budget::States));
-    assert!(late.reach.healed > Some(0));
+    assert!(late.details.reach.as_ref().unwrap().healed > Some(0));
     assert!(stall(Bug::Slow(4_000)).0.starts_with("client1 gets no response"));
 }
 
@@ -211,7 +224,10 @@ fn no_progress_is_demanded_where_the_settings_forbid_it() {
             delivery.link(SERVER, CLIENT, false);
         }),
     );
-    assert_eq!((guided.results.verdict, guided.reach.healed), (Verdict::BudgetSpent(Budget::States), None));
+    assert_eq!(
+        (guided.results.verdict, guided.details.reach.as_ref().unwrap().healed),
+        (Verdict::BudgetSpent(Budget::States), None)
+    );
 }
 
 /// Counts up forever, and keeps a static counter once it is far enough from the start for checks to be sampled.
@@ -250,7 +266,7 @@ fn count_on(start: &State, limit: u64) -> search::Results {
     let below = Predicate::holds("below", move |view| view.node::<Counter>(SERVER).unwrap().count < limit);
     let settings = Settings { invariants: vec![below; 20], minimize: false, ..Settings::default() };
     let guidance = Guidance::default().with_healing(Healing::new("never").until(|_, _| false.into()));
-    search::guided(start, &settings.max_states(5_000), &guidance, 1).results
+    queries::guided(start, &settings.max_states(5_000), &guidance, 1).results
 }
 
 #[test]
@@ -276,7 +292,7 @@ fn a_regime_has_to_settle_after_healing() {
             move |view, _| Some(count(view)),
         );
         let settings = Settings::default().max_depth(10).max_states(3_000);
-        search::guided(&counter(true), &settings, &Guidance::default().with_healing(healing), 1)
+        queries::guided(&counter(true), &settings, &Guidance::default().with_healing(healing), 1)
             .results
             .verdict
     };

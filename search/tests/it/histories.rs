@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use framework::testing::{HistoryVariable, Predicate, System};
 use framework::{Address, Context, Durable, Node};
 use search::{Conclusion, Query, Settings, State, Strategy};
+use search_tests::queries::bfs;
 use serde::{Deserialize, Serialize};
 
 const SERVER: Address = Address::server(1);
@@ -69,7 +70,7 @@ fn events_that_change_only_the_history_count_towards_the_depth_of_a_walk() {
 fn the_trace_of_a_nearest_miss_has_its_crash_in_init() {
     let unsaved = Predicate::holds("nothing is saved", |view| view.durable(SERVER).is_none());
     let settings = Settings::default().crashes(1).goal(unsaved.and(&Predicate::never()));
-    let missed = search::bfs(&State::initial(&server()).unwrap(), &settings).missed.unwrap();
+    let missed = bfs(&State::initial(&server()).unwrap(), &settings).missed.unwrap();
     let events = format!("{:?}", missed.goals[0].trace.events);
     assert_eq!(events, "[server1 starts, and it crashes just before it persists]");
 }

@@ -2,7 +2,7 @@
 
 use framework::testing::System;
 use framework::{Address, Context, Node};
-use search::{Settings, State, Verdict};
+use search::{Query, Settings, Verdict};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -26,9 +26,10 @@ impl Node for Fragile {
 fn panics_differ_by_location_and_are_not_deadlocks() {
     let mut system = System::new();
     system.add(Address::server(1), Fragile).unwrap();
-    let (start, settings) =
-        (State::initial(&system).unwrap(), Settings { stuck: Some(Vec::new()), ..Settings::default() });
-    let found = search::keep_going(&settings, |settings| search::bfs(&start, settings));
-    let words: Vec<&str> = found.failures.iter().map(|results| results.verdict.word()).collect();
-    assert_eq!((words, found.rest.verdict), (vec!["handler-panicked"; 2], Verdict::Exhausted));
+    let mut query = Query::new(Settings { stuck: Some(Vec::new()), ..Settings::default() });
+    query.keep_going = true;
+
+    let report = query.run(&system).unwrap();
+    let words: Vec<&str> = report.earlier.iter().map(|results| results.verdict.word()).collect();
+    assert_eq!((words, report.results.verdict), (vec!["handler-panicked"; 2], Verdict::Exhausted));
 }

@@ -9,7 +9,8 @@ use framework::testing::{Outcome, Predicate, System};
 use framework::{Address, Context, Node};
 use models::paxos::{self, Acceptor, Proposer};
 use models::{timer_ring, two_phase_commit};
-use search::{Budget, Progress, RandomDfs, Settings, State, Verdict};
+use search::{Budget, Progress, Settings, State, Verdict};
+use search_tests::queries::{bfs, bfs_from, random_dfs};
 use serde::{Deserialize, Serialize};
 
 fn paxos() -> State {
@@ -23,10 +24,10 @@ fn commit() -> State {
 #[test]
 fn depth_is_counted_from_the_initial_state_in_every_stage() {
     let decided = Settings::default().goal(paxos::decided());
-    let stage = search::bfs(&paxos(), &decided).goal_states.pop().unwrap();
+    let stage = bfs(&paxos(), &decided).goal_states.pop().unwrap();
     let depth = stage.depth();
     for more in 0..4 {
-        let results = search::bfs(&stage, &Settings::default().max_depth(depth + more));
+        let results = bfs(&stage, &Settings::default().max_depth(depth + more));
         assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Depth));
         assert_eq!(
             (results.stats.depth, results.coverage.complete_depth),
@@ -34,27 +35,25 @@ fn depth_is_counted_from_the_initial_state_in_every_stage() {
         );
         assert_eq!(results.stats.levels.len() as u32, depth + more + 1);
         assert!(results.stats.levels[..depth as usize].iter().all(|level| *level == 0));
-        let random = RandomDfs { seed: 1, probes: Some(20) };
         let settings = Settings::default().max_depth(depth + more);
-        let results = search::random_dfs(&stage, &settings, random);
+        let results = random_dfs(&stage, &settings, 1, Some(20));
         assert_eq!(results.stats.states, 1 + 20 * u64::from(more));
     }
     // The limit is less than the depth of the start: only the start itself is checked.
-    let results = search::bfs(&stage, &Settings::default().max_depth(1).invariant(Predicate::never()));
+    let results = bfs(&stage, &Settings::default().max_depth(1).invariant(Predicate::never()));
     assert!(matches!(results.verdict, Verdict::Violated { .. }), "{}", results.verdict);
-    let results = search::bfs(&stage, &Settings::default().max_depth(1));
+    let results = bfs(&stage, &Settings::default().max_depth(1));
     assert_eq!((results.verdict, results.stats.states), (Verdict::BudgetSpent(Budget::Depth), 1));
 }
 
 #[test]
 fn no_time_is_little_time() {
     let settings = Settings { max_time: Some(Duration::ZERO), ..Settings::default() };
-    let results = search::bfs(&paxos(), &settings);
+    let results = bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Time));
     assert!(!results.coverage.exhausted && results.coverage.complete_depth == Some(0));
     assert!(results.coverage.to_string().starts_with("every state up to depth 0 was visited"));
-    let random = RandomDfs { seed: 1, probes: None };
-    let results = search::random_dfs(&paxos(), &settings, random);
+    let results = random_dfs(&paxos(), &settings, 1, None);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Time));
 }
 
@@ -86,16 +85,16 @@ fn a_panic_in_the_round_that_spends_the_budget_counts() {
 #[test]
 fn little_memory_is_a_verdict() {
     let settings = Settings { max_memory: Some(1), ..Settings::default() };
-    let results = search::bfs(&paxos(), &settings);
+    let results = bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Memory));
     let settings = Settings { max_memory: Some(4 << 20), ..Settings::default() };
-    let results = search::bfs(&paxos(), &settings);
+    let results = bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Memory));
     assert!(results.stats.states > 10_000, "{}", results.stats.states);
     // A round may exceed it, but not by much.
     assert!(results.stats.bytes > 4 << 20 && results.stats.bytes < 32 << 20, "{}", results.stats.bytes);
     let complete = results.coverage.complete_depth.unwrap();
-    let all = search::bfs(&paxos(), &Settings::default().max_depth(complete));
+    let all = bfs(&paxos(), &Settings::default().max_depth(complete));
     assert_eq!(results.stats.levels[..=complete as usize], all.stats.levels);
 }
 
@@ -113,7 +112,7 @@ fn a_search_can_be_canceled_from_its_progress() {
         })),
         ..settings
     };
-    let results = search::bfs(&paxos(), &settings);
+    let results = bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::Canceled);
     assert_eq!(results.coverage.complete_depth, Some(4));
     let calls = std::mem::take(&mut *calls.lock().unwrap());
@@ -123,8 +122,7 @@ fn a_search_can_be_canceled_from_its_progress() {
     assert!(settings.cancel.is_canceled());
 
     // It stays canceled, and a random search respects that, too.
-    let random = RandomDfs { seed: 1, probes: None };
-    assert_eq!(search::random_dfs(&paxos(), &settings, random).verdict, Verdict::Canceled);
+    assert_eq!(random_dfs(&paxos(), &settings, 1, None).verdict, Verdict::Canceled);
 }
 
 #[test]
@@ -135,7 +133,7 @@ fn a_random_search_reports_progress() {
         progress: Some(Arc::new(move |progress: &Progress| log.lock().unwrap().push(*progress))),
         ..Settings::default().max_depth(5)
     };
-    let results = search::random_dfs(&paxos(), &settings, RandomDfs { seed: 1, probes: Some(200) });
+    let results = random_dfs(&paxos(), &settings, 1, Some(200));
     assert_eq!((results.verdict, results.stats.probes), (Verdict::BudgetSpent(Budget::Probes), 200));
     assert_eq!(results.stats.states, 1 + 200 * 5);
     let calls = calls.lock().unwrap();
@@ -148,7 +146,7 @@ fn a_prune_that_never_fires_is_in_the_report() {
         .prune(Predicate::never())
         .prune(two_phase_commit::all_aborted())
         .invariant(two_phase_commit::consistent());
-    let results = search::bfs(&commit(), &settings);
+    let results = bfs(&commit(), &settings);
     let [never, aborted] = &results.coverage.prunes[..] else { panic!("two prunes") };
     assert_eq!(*never, ("false".to_owned(), 0));
     assert!(aborted.1 > 0);
@@ -205,7 +203,7 @@ fn handlers_that_do_nothing_and_messages_that_never_arrive_are_in_the_report() {
     let settings = Settings::default().with_delivery(|delivery| {
         delivery.link(Address::server(2), Address::server(1), false);
     });
-    let results = search::bfs(&idle(), &settings);
+    let results = bfs(&idle(), &settings);
     assert_eq!((&results.verdict, &results.stats.levels[..]), (&Verdict::Exhausted, &[1, 1][..]));
     let handlers: Vec<(&str, u64)> =
         results.coverage.handlers.iter().map(|h| (&h.handler[..], h.effective)).collect();
@@ -245,7 +243,7 @@ fn an_invariant_that_cannot_fail_is_in_the_report() {
         .invariant(other)
         .invariant(network)
         .invariant(Predicate::always());
-    let results = search::bfs(&paxos(), &settings);
+    let results = bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Depth));
     assert_eq!(results.coverage.vacuous_invariants, ["acceptor3 has promised nothing", "true"]);
     assert!(results.coverage.to_string().contains("invariant `true` is vacuous"));
@@ -253,8 +251,7 @@ fn an_invariant_that_cannot_fail_is_in_the_report() {
 
 #[test]
 fn an_invariant_that_sees_change_is_not_vacuous() {
-    let results =
-        search::bfs(&paxos(), &Settings::default().max_depth(5).invariant(paxos::validity(&["x", "y"])));
+    let results = bfs(&paxos(), &Settings::default().max_depth(5).invariant(paxos::validity(&["x", "y"])));
     assert!(results.coverage.vacuous_invariants.is_empty());
     assert_eq!(results.coverage.commutation, "on");
 }
@@ -264,7 +261,7 @@ fn coverage_before_a_finding_is_reported() {
     let decided = Predicate::holds("no proposer decides", |view| {
         view.nodes::<Proposer>().all(|(_, proposer)| proposer.decision.is_none())
     });
-    let results = search::bfs(&paxos(), &Settings::default().invariant(decided));
+    let results = bfs(&paxos(), &Settings::default().invariant(decided));
     let depth = results.stats.depth;
     assert_eq!(results.coverage.complete_depth, Some(depth - 1));
     assert!(!results.coverage.exhausted);
@@ -293,7 +290,7 @@ impl Node for Fragile {
 fn the_start_was_covered_before_its_first_step_panicked() {
     let mut system = System::new();
     system.add(Address::server(1), Fragile).unwrap();
-    let results = search::bfs(&State::initial(&system).unwrap(), &Settings::default());
+    let results = bfs(&State::initial(&system).unwrap(), &Settings::default());
     assert!(matches!(results.verdict, Verdict::HandlerPanicked(_)), "{}", results.verdict);
     assert_eq!((results.stats.states, results.coverage.complete_depth), (1, Some(0)));
 }
@@ -310,7 +307,7 @@ fn no_more_goal_states_are_kept_than_asked_for() {
     assert!(stage.len() > 2);
     for max_goal_states in [1, 2] {
         let settings = Settings { max_goal_states, ..Settings::default().goal(goal.clone()) };
-        let results = search::bfs_from(&stage, &settings);
+        let results = bfs_from(&stage, &settings);
         assert_eq!(results.goal_states.len(), max_goal_states);
     }
     // The same if they are found during the search, and always the same states.
@@ -321,7 +318,7 @@ fn no_more_goal_states_are_kept_than_asked_for() {
     for threads in [1, 2, 8] {
         let settings =
             Settings { max_goal_states: 2, ..Settings::default().goal(goal.clone()).threads(threads) };
-        let results = search::bfs(&begin, &settings);
+        let results = bfs(&begin, &settings);
         let goals: Vec<Vec<u8>> = results.goal_states.iter().map(|state| state.encode().unwrap()).collect();
         assert_eq!(goals.len(), 2);
         assert_eq!(*first.get_or_insert(goals.clone()), goals);
@@ -340,7 +337,7 @@ fn a_random_search_of_a_system_that_does_nothing_ends() {
         })
     };
     thread::spawn(move || {
-        let results = search::random_dfs(&paxos(), &settings, RandomDfs { seed: 1, probes: None });
+        let results = random_dfs(&paxos(), &settings, 1, None);
         done.send(results.verdict)
     });
     let verdict = verdict.recv_timeout(Duration::from_secs(60)).unwrap();

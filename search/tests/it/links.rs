@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex};
 
 use framework::testing::{Links, Predicate, System};
 use framework::{Address, Context, Node};
-use search::{BreadthFirst, RandomDfs, Reduction, Settings, State, Verdict};
+use search::{Reduction, Settings, State, Verdict};
 use search_tests::dice::Dice;
+use search_tests::queries::{self, bfs, random_dfs};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
 use stateright::{Checker, Expectation, Model, StateRecorder};
@@ -104,7 +105,7 @@ fn stateright_agrees() {
                     .insert((0..RELAYS).map(|me| *view.node::<Relay>(address(me)).unwrap()).collect());
                 true
             });
-            let results = search::bfs(&Relay::start(seed, links), &Settings::default().invariant(note));
+            let results = bfs(&Relay::start(seed, links), &Settings::default().invariant(note));
             assert_eq!(
                 (&results.verdict, &*ours.lock().unwrap()),
                 (&Verdict::Exhausted, &theirs),
@@ -124,10 +125,10 @@ fn stateright_agrees() {
 fn reductions_switch_themselves_off_on_reliable_links() {
     let (start, settings) =
         (Relay::start(1, Links::ReliableFifo), Settings { symmetry: true, ..Settings::default() });
-    let plain = search::bfs(&start, &Settings::default());
-    let searched = BreadthFirst::new(&settings).reduce(true).run(&[start]);
+    let plain = bfs(&start, &Settings::default());
+    let searched = queries::reduced(&[start], &settings);
     assert!(
-        matches!(searched.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("reliable links"))
+        matches!(searched.details.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("reliable links"))
     );
     let coverage = &searched.results.coverage;
     assert!(coverage.symmetry.starts_with("off") && coverage.commutation.starts_with("off"), "{coverage}");
@@ -136,7 +137,7 @@ fn reductions_switch_themselves_off_on_reliable_links() {
 
 #[test]
 fn a_profile_blames_messages_in_flight_and_no_duplicates() {
-    let profile = search::profile(&Relay::start(1, Links::AtMostOnce), &Settings::default());
+    let profile = search::Query::default().profile(&Relay::start(1, Links::AtMostOnce));
     let messages = profile.rows.iter().find(|row| matches!(row.item, search::ProfileItem::Message { .. }));
     assert!(messages.unwrap().without < profile.states && profile.repeats.is_empty());
 }
@@ -170,9 +171,9 @@ fn a_token_is_not_missing_while_its_receiver_chooses() {
     let start = State::initial(&system).unwrap();
     let settings =
         Settings::default().invariant(Predicate::holds("one token", |view| view.envelopes().len() == 1));
-    let results = search::bfs(&start, &settings);
+    let results = bfs(&start, &settings);
     assert_eq!((results.verdict, results.stats.states), (Verdict::Exhausted, 8));
-    assert!(search::random_dfs(&start, &settings, RandomDfs { seed: 0, probes: Some(2) }).trace.is_none());
+    assert!(random_dfs(&start, &settings, 0, Some(2)).trace.is_none());
     let choosing = start.step(&start.events(&settings.delivery)[0], &settings.delivery).unwrap();
     assert_eq!((choosing.network().len(), choosing.view().envelopes().len()), (0, 1));
 }

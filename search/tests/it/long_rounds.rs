@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use framework::testing::{Links, System};
 use framework::{Address, Context, Node};
-use search::{Budget, Settings, State, Verdict, bfs};
+use search::{Budget, Settings, State, Verdict};
+use search_tests::queries::bfs;
 use serde::{Deserialize, Serialize};
 
 const SERVER: Address = Address::server(1);

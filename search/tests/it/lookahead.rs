@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use framework::testing::{Guidance, Healing, Predicate, Shape, System};
 use framework::{Address, Context, Node};
-use search::{Guided, Settings, State};
+use search::{Report, Settings, State};
+use search_tests::queries::guided;
 use serde::{Deserialize, Serialize};
 
 const HOLDER: Address = Address::server(1);
@@ -44,12 +45,12 @@ impl Node for Server {
     }
 }
 
-fn search(servers: u16, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
+fn search(servers: u16, settings: &Settings, guidance: &Guidance, seed: u64) -> Report {
     let mut system = System::new();
     for number in 1..=servers {
         system.add(Address::server(number), Server::default()).unwrap();
     }
-    search::guided(&State::initial(&system).unwrap(), settings, guidance, seed)
+    guided(&State::initial(&system).unwrap(), settings, guidance, seed)
 }
 
 #[test]

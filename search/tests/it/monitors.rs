@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use framework::linearizability::{Monitor, Specification};
 use framework::testing::{ContextOf, Links, System, Workload};
 use framework::{Address, Client, Node};
-use search::{RandomDfs, Settings, State, Target, Verdict};
+use search::{Settings, State, Target, Verdict};
+use search_tests::queries::{bfs, random_dfs};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -312,7 +313,7 @@ fn agrees_with_an_enumeration_of_whole_histories() {
                 check(&crate::reduced::reduce_in_all_ways(&starts, &settings, case as u64).results);
                 let mut answers = BTreeSet::new();
                 for (threads, commutation) in [(1, true), (3, false)] {
-                    let results = search::bfs(
+                    let results = bfs(
                         &starts[0],
                         &Settings { threads: Some(threads), commutation, ..settings.clone() },
                     );
@@ -320,8 +321,7 @@ fn agrees_with_an_enumeration_of_whole_histories() {
                     answers.insert((results.stats.levels, results.stats.digests));
                 }
                 assert_eq!(answers.len(), 1, "the order of events and the threads change nothing");
-                let walked =
-                    search::random_dfs(&starts[0], &settings, RandomDfs { seed: 1, probes: Some(20) });
+                let walked = random_dfs(&starts[0], &settings, 1, Some(20));
                 assert!(expected || walked.trace.is_none(), "{}", walked.verdict);
             }
         }
@@ -342,7 +342,7 @@ fn a_client_may_wait_before_any_command() {
             Address::server(1),
             false,
         );
-        assert_eq!(search::bfs(&State::initial(&system).unwrap(), &settings).verdict.word(), "violated");
+        assert_eq!(bfs(&State::initial(&system).unwrap(), &settings).verdict.word(), "violated");
     }
 }
 
@@ -353,15 +353,15 @@ fn a_later_stage_knows_earlier_results() {
     let start = State::initial(&system).unwrap();
     let done = framework::testing::predicate::client_done(Address::client(1));
     // The first stage has no monitor.
-    let written = search::bfs(&start, &Settings::default().goal(done));
+    let written = bfs(&start, &Settings::default().goal(done));
     let settings = Settings::default().monitor(Monitor::linearizable(Register));
-    let results = search::bfs(written.goal_state().unwrap(), &settings);
+    let results = bfs(written.goal_state().unwrap(), &settings);
     assert_eq!(
         results.verdict.to_string(),
         "violated invariant; expected: results are linearizable; but: client2 got Some(0) for Read, but after what the clients have seen so far \
          only Some(1) is possible"
     );
-    let random = search::random_dfs(&start, &settings, RandomDfs { seed: 1, probes: Some(200) });
+    let random = random_dfs(&start, &settings, 1, Some(200));
     assert!(matches!(random.verdict, Verdict::Violated { .. }), "{}", random.verdict);
 }
 
@@ -388,8 +388,7 @@ impl Specification for Broken {
 #[test]
 fn a_specification_that_panics_is_named() {
     let start = State::initial(&system(1, &[(1, &[READ])])).unwrap();
-    let results =
-        search::bfs(&start, &Settings::default().monitor(Monitor::linearizable(Broken).named("odd")));
+    let results = bfs(&start, &Settings::default().monitor(Monitor::linearizable(Broken).named("odd")));
     let text = results.verdict.to_string();
     assert!(text.starts_with("the predicate `odd` panicked: no result for 0"), "{text}");
     assert_eq!(results.trace.unwrap().events.len(), 2);

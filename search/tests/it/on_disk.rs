@@ -10,11 +10,10 @@ use std::time::Duration;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
 use models::{paxos, raft};
-use search::{
-    BreadthFirst, Budget, CancelToken, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict,
-};
+use search::{Budget, CancelToken, Disk, DiskError, Report, Results, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
 use search_tests::disk::{folder, with_interruptions};
+use search_tests::queries::{self, bfs, bfs_on_disk};
 use serde::{Deserialize, Serialize};
 
 /// Searches with so little memory that all states rest in the file, and cancels the search now and then if `interrupted`.
@@ -33,9 +32,9 @@ pub(crate) fn run_on_disk(
     settings: &Settings,
     dice: &mut Dice,
     (interrupted, reduce): (bool, bool),
-) -> Searched {
+) -> Report {
     with_interruptions(settings, dice, if interrupted { usize::MAX } else { 0 }, |settings, disk| {
-        BreadthFirst::new(settings).reduce(reduce).run_on_disk(starts, disk).unwrap()
+        queries::run_on_disk(settings, reduce, starts, disk).unwrap()
     })
 }
 
@@ -79,7 +78,7 @@ fn large_searches_have_the_same_results() {
         (raft, first),
     ];
     for (number, (start, settings)) in cases.into_iter().enumerate() {
-        let expected = search::bfs(&start, &settings);
+        let expected = bfs(&start, &settings);
         assert_eq!(expected.coverage.symmetry.contains("are alike"), settings.symmetry, "{number}");
         let starts = [start];
         // All states are put to rest after each round, after several, or when some levels are complete.
@@ -109,7 +108,7 @@ fn a_killed_search_continues_as_if_nothing_had_happened() {
         let folder = Path::new(&folder);
         let resume = folder.join("files/checkpoint").exists();
         let disk = Disk { resume, interval: Duration::ZERO, ..Disk::new(folder.join("files")) };
-        let results = search::bfs_on_disk(&[start], &settings, &disk).unwrap();
+        let results = bfs_on_disk(&[start], &settings, &disk).unwrap();
         fs::write(folder.join("results"), text(&results)).unwrap();
         return;
     }
@@ -135,7 +134,7 @@ fn a_killed_search_continues_as_if_nothing_had_happened() {
         assert!(status.success() || status.code().is_none(), "{status}");
     }
     assert!(kills > 3, "{kills}");
-    let expected = search::bfs(&start, &Settings { max_memory: None, ..settings });
+    let expected = bfs(&start, &Settings { max_memory: None, ..settings });
     assert_eq!(fs::read_to_string(results).unwrap(), text(&expected));
 }
 
@@ -151,7 +150,7 @@ fn begin(folder: &Path, rounds: u64) {
     });
     let settings = Settings { progress: Some(progress), max_memory: Some(1), ..settings };
     let disk = Disk { interval: Duration::ZERO, ..Disk::new(folder) };
-    let results = search::bfs_on_disk(&[start], &settings, &disk).unwrap();
+    let results = bfs_on_disk(&[start], &settings, &disk).unwrap();
     assert_eq!(results.verdict, Verdict::Canceled);
 }
 
@@ -171,7 +170,7 @@ fn kinds() -> [(&'static str, Settings, bool); 5] {
 /// Starts or continues a search that never has the time for a regular checkpoint.
 fn run_in(folder: &Path, settings: &Settings, reduce: bool) -> Results {
     let disk = Disk { interval: Duration::MAX, ..Disk::new(folder).or_resume() };
-    BreadthFirst::new(settings).reduce(reduce).run_on_disk(&[paxos().0], &disk).unwrap().results
+    queries::run_on_disk(settings, reduce, &[paxos().0], &disk).unwrap().results
 }
 
 #[test]
@@ -251,10 +250,10 @@ fn a_search_continues_near_its_limit_on_memory() {
     let disk = Disk { interval: Duration::MAX, ..Disk::new(folder.path()) };
 
     let small = Settings { max_memory: Some(1), ..Settings::default() };
-    let stopped = search::bfs_on_disk(&starts, &small, &disk).unwrap();
+    let stopped = bfs_on_disk(&starts, &small, &disk).unwrap();
     assert_eq!(stopped.verdict, Verdict::BudgetSpent(Budget::Memory));
 
-    let saved = search::bfs_on_disk(&starts, &Settings::default().max_states(1), &disk.or_resume()).unwrap();
+    let saved = bfs_on_disk(&starts, &Settings::default().max_states(1), &disk.or_resume()).unwrap();
     assert!(saved.stats.states + 2 >= stopped.stats.states, "{:?} of {:?}", saved.stats, stopped.stats);
 }
 
@@ -267,7 +266,7 @@ fn foreign_files_are_kept() {
         let path = folder.path().join(name);
         fs::write(&path, "the user's own").unwrap();
 
-        let result = search::bfs_on_disk(std::slice::from_ref(&start), &settings, &Disk::new(folder.path()));
+        let result = bfs_on_disk(std::slice::from_ref(&start), &settings, &Disk::new(folder.path()));
         assert_eq!(matches!(result, Err(DiskError::Foreign(_))), is_refused, "{name}");
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), if is_refused { 1 } else { 3 }, "{name}");
         assert_eq!(fs::read_to_string(path).unwrap(), "the user's own");
@@ -280,7 +279,7 @@ fn a_changed_byte_is_noticed() {
     let files = folder.path().join("files");
     begin(&files, 9);
     let (start, settings) = paxos();
-    let expected = search::bfs(&start, &settings).stats.digests;
+    let expected = bfs(&start, &settings).stats.digests;
     let disk = Disk { resume: true, interval: Duration::MAX, ..Disk::new(&files) };
     let mut dice = Dice::new(4);
     let mut noticed = 0;
@@ -294,7 +293,7 @@ fn a_changed_byte_is_noticed() {
             let place = (0..4).fold(0, |place, _| place << 8 | usize::from(dice.below(255))) % bytes.len();
             bytes[place] ^= 1 << dice.below(8);
             fs::write(&path, bytes).unwrap();
-            match search::bfs_on_disk(std::slice::from_ref(&start), &settings, &disk) {
+            match bfs_on_disk(std::slice::from_ref(&start), &settings, &disk) {
                 Err(DiskError::Damaged(damaged)) => {
                     assert_eq!(damaged, path);
                     noticed += 1;
@@ -307,12 +306,12 @@ fn a_changed_byte_is_noticed() {
         }
         // A file that was cut off.
         fs::write(&path, &whole[..whole.len() / 2]).unwrap();
-        let error = search::bfs_on_disk(std::slice::from_ref(&start), &settings, &disk).unwrap_err();
+        let error = bfs_on_disk(std::slice::from_ref(&start), &settings, &disk).unwrap_err();
         assert!(matches!(error, DiskError::Damaged(_)), "{error}");
         restore();
     }
     assert!(noticed > 8, "{noticed}");
-    let results = search::bfs_on_disk(&[start], &settings, &disk).unwrap();
+    let results = bfs_on_disk(&[start], &settings, &disk).unwrap();
     assert_eq!(results.stats.digests, expected);
 }
 
@@ -325,7 +324,7 @@ fn only_the_same_search_continues() {
     let new = Disk::new(&files);
     let resumed = Disk { resume: true, ..new.clone() };
     let error = |starts: &[State], settings: &Settings, disk: &Disk| {
-        let error = search::bfs_on_disk(starts, settings, disk).unwrap_err().to_string();
+        let error = bfs_on_disk(starts, settings, disk).unwrap_err().to_string();
         error.replace(files.to_str().unwrap(), "FOLDER")
     };
     assert_eq!(error(&starts, &settings, &resumed), "`FOLDER` has no search to continue");
@@ -344,8 +343,8 @@ fn only_the_same_search_continues() {
     );
     // A limit may be different, and so may the threads.
     let deeper = settings.max_depth(12).threads(3);
-    let results = search::bfs_on_disk(&starts, &deeper, &resumed).unwrap();
-    assert_eq!(results.stats.digests, search::bfs(&starts[0], &deeper).stats.digests);
+    let results = bfs_on_disk(&starts, &deeper, &resumed).unwrap();
+    assert_eq!(results.stats.digests, bfs(&starts[0], &deeper).stats.digests);
 }
 
 #[test]
@@ -357,12 +356,12 @@ fn two_searches_cannot_have_the_same_folder() {
     let progress: search::ProgressCallback = Arc::new(move |_| {
         let (files, start, settings) = &second;
         let disk = Disk { resume: true, ..Disk::new(files) };
-        let error = search::bfs_on_disk(std::slice::from_ref(start), settings, &disk).unwrap_err();
+        let error = bfs_on_disk(std::slice::from_ref(start), settings, &disk).unwrap_err();
         assert!(matches!(error, DiskError::InUse(_)), "{error}");
         settings.cancel.cancel();
     });
     let settings = Settings { progress: Some(progress), ..settings };
-    let results = search::bfs_on_disk(&[start], &settings, &Disk::new(files)).unwrap();
+    let results = bfs_on_disk(&[start], &settings, &Disk::new(files)).unwrap();
     assert_eq!(results.verdict, Verdict::Canceled);
 }
 
@@ -374,7 +373,7 @@ fn a_full_disk_is_an_error() {
     std::os::unix::fs::symlink("/dev/full", folder.path().join("states")).unwrap();
     let (start, settings) = paxos();
     let settings = Settings { max_memory: Some(1), ..settings };
-    let error = search::bfs_on_disk(&[start], &settings, &Disk::new(folder.path())).unwrap_err();
+    let error = bfs_on_disk(&[start], &settings, &Disk::new(folder.path())).unwrap_err();
     assert!(error.to_string().contains("/states`: No space left on device"), "{error}");
 }
 
@@ -417,20 +416,19 @@ fn another_build_resumes_only_if_it_behaves_the_same() {
     for reduce in [false, true] {
         let folder = folder();
         let disk = Disk { interval: Duration::ZERO, ..Disk::new(folder.path()) };
-        BreadthFirst::new(&settings.clone().max_states(20))
-            .reduce(reduce)
-            .run_on_disk(&starts, &disk)
-            .unwrap();
-        let (search, disk) = (BreadthFirst::new(&settings).reduce(reduce), disk.or_resume());
+        let _begun = queries::run_on_disk(&settings.clone().max_states(20), reduce, &starts, &disk).unwrap();
+        let disk = disk.or_resume();
         for (build, culprit) in [(1, "a handler"), (2, "a handler"), (3, "a handler"), (4, "an invariant")] {
             BUILD.store(build, Ordering::Relaxed);
-            let error = search.run_on_disk(&starts, &disk).unwrap_err().to_string();
+            let error = queries::run_on_disk(&settings, reduce, &starts, &disk).unwrap_err().to_string();
             assert!(error.contains(&format!("cannot continue: {culprit}")), "build {build}: {error}");
         }
         BUILD.store(0, Ordering::Relaxed);
+        let in_memory =
+            if reduce { queries::reduced(&starts, &settings).results } else { bfs(&starts[0], &settings) };
         assert_eq!(
-            text(&search.run_on_disk(&starts, &disk).unwrap().results),
-            text(&search.run(&starts).results)
+            text(&queries::run_on_disk(&settings, reduce, &starts, &disk).unwrap().results),
+            text(&in_memory)
         );
     }
 }

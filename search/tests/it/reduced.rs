@@ -6,28 +6,29 @@ use std::time::Duration;
 
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
-use search::{BreadthFirst, Budget, Reduction, Searched, Settings, State, Target, Verdict};
+use search::{Budget, Reduction, Report, Settings, State, Target, Verdict};
 use search_tests::dice::Dice;
+use search_tests::queries::{self, bfs_from};
 use search_tests::results::report;
 use serde::{Deserialize, Serialize};
 
 use crate::on_disk::run_on_disk;
 use crate::together::run_together;
 
-fn reduce(starts: &[State], settings: &Settings) -> Searched {
+fn reduce(starts: &[State], settings: &Settings) -> Report {
     search::certify_proofs();
-    BreadthFirst::new(settings).reduce(true).run(starts)
+    queries::reduced(starts, settings)
 }
 
-pub(crate) fn tuples(searched: &Searched) -> Option<u64> {
-    match searched.reduction {
+pub(crate) fn tuples(searched: &Report) -> Option<u64> {
+    match searched.details.reduction {
         Some(Reduction::On { tuples, .. }) => Some(tuples),
         _ => None,
     }
 }
 
 /// Searches with one thread; for some seeds also with more, with interruptions, or in several processes, to the same result.
-pub(crate) fn reduce_in_all_ways(starts: &[State], settings: &Settings, seed: u64) -> Searched {
+pub(crate) fn reduce_in_all_ways(starts: &[State], settings: &Settings, seed: u64) -> Report {
     let alone = reduce(starts, &settings.clone().threads(1));
     let others = match seed % 16 {
         0 => run_together(2 + (seed % 3) as usize, starts, settings, true),
@@ -39,7 +40,10 @@ pub(crate) fn reduce_in_all_ways(starts: &[State], settings: &Settings, seed: u6
         _ => Vec::new(),
     };
     for other in others {
-        assert_eq!((report(&other.results), &other.reduction), (report(&alone.results), &alone.reduction));
+        assert_eq!(
+            (report(&other.results), &other.details.reduction),
+            (report(&alone.results), &alone.details.reduction)
+        );
     }
     alone
 }
@@ -121,8 +125,8 @@ fn says_why_it_is_off() {
         (settings.stuck_unless(Predicate::never()), "off: a dominated state may be deadlocked"),
     ] {
         let searched = reduce(&starts, &settings);
-        assert_eq!(searched.reduction.unwrap().to_string(), reason);
-        assert_eq!(report(&searched.results), report(&search::bfs_from(&starts, &settings)));
+        assert_eq!(searched.details.reduction.unwrap().to_string(), reason);
+        assert_eq!(report(&searched.results), report(&bfs_from(&starts, &settings)));
     }
 }
 
@@ -192,8 +196,10 @@ fn a_handler_that_hangs_in_saturation_has_a_trace() {
 fn handler_calls_bound_a_narrow_deep_space() {
     for threads in [1, 3] {
         let settings = Settings::default().max_states(150_000).threads(threads);
-        let searched = BreadthFirst::new(&settings).max_handler_calls(5_000).run(&chatter(1, None));
-        assert!(searched.out_of_work);
+        let mut query = queries::query(&settings);
+        query.max_handler_calls = Some(5_000);
+        let searched = query.run(&chatter(1, None)[0]).unwrap();
+        assert!(searched.details.out_of_work);
         // State n handles n messages.
         assert_eq!((searched.results.stats.states, searched.results.stats.handler_calls), (100, 5_050));
     }

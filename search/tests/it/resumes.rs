@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use framework::testing::{Action, HistoryVariable, Links, Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Node};
-use search::{BreadthFirst, Disk, DiskError, Settings, State, Verdict};
+use search::{Disk, DiskError, Settings, State, Verdict};
+use search_tests::queries;
 use serde::{Deserialize, Serialize};
 
 const FIRST: Address = Address::server(1);
@@ -64,9 +65,15 @@ pub(crate) fn resume_after(name: &str, version: impl Fn(bool) -> (State, Setting
         let disk = Disk { interval: Duration::ZERO, ..Disk::new(folder.path()) };
         let search = |is_edited: bool| {
             let (start, settings) = version(is_edited);
-            let search = BreadthFirst::new(&settings).reduce(reduce);
-            let resumed = search.run_on_disk(std::slice::from_ref(&start), &disk.clone().or_resume());
-            (search.run(&[start]).results.verdict, resumed.map(|searched| searched.results.verdict))
+            let resumed = queries::run_on_disk(
+                &settings,
+                reduce,
+                std::slice::from_ref(&start),
+                &disk.clone().or_resume(),
+            );
+            let mut query = queries::query(&settings);
+            query.reduce = reduce;
+            (query.run(&start).unwrap().results.verdict, resumed.map(|searched| searched.results.verdict))
         };
         for _ in 0..2 {
             assert_eq!(search(false).1.unwrap(), Verdict::Exhausted, "{name}");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use framework::testing::{Action, HistoryVariable, Links, Predicate, Requirements, StepPredicate, System};
+use framework::testing::{Action, HistoryVariable, Links, Predicate, Scenario, StepPredicate, System};
 use framework::{Address, Context, Node};
 use search::{Conclusion, Disk, Liveness, Omission, Query, Report, Settings, Strategy, Verdict};
 use serde::{Deserialize, Serialize};
@@ -174,13 +174,13 @@ fn a_minimized_trace_keeps_the_assumption() {
 
 #[test]
 fn a_pass_lists_requirements_that_said_nothing() {
-    let mut requirements = Requirements::default();
-    requirements.leads_to.push((Predicate::never(), Predicate::never()));
+    let scenario =
+        Scenario { leads_to: vec![(Predicate::never(), Predicate::never())], ..Scenario::default() };
     let omission = Omission::Vacuous("false leads to false".to_owned());
     for strategy in [Strategy::Bfs, Strategy::Auto, Strategy::Random] {
         let mut query = Query::new(Settings::default().max_states(10_000));
         query.strategy = strategy;
-        query.require(&requirements);
+        query.require(&scenario);
         let report = query.run(&system(Links::Duplicating)).unwrap();
         assert!(report.omissions.contains(&omission), "{report}");
     }

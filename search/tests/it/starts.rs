@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use framework::testing::{Predicate, System};
 use framework::{Address, Context, Node};
-use search::{Budget, RandomDfs, Results, Settings, State, Verdict};
+use search::{Budget, Results, Settings, State, Verdict};
+use search_tests::queries::{bfs, bfs_from, random_dfs};
 use serde::{Deserialize, Serialize};
 
 /// Counts its timer, with a pseudo-random number that does not repeat for a long time.
@@ -62,9 +63,9 @@ fn a_start_is_expanded_also_where_another_start_reaches_it_and_it_would_be_prune
     let begin = counter(0);
     let later = after(&begin, 3);
     let settings = Settings::default().prune(count_is(3)).invariant(count_is(5).not()).max_depth(8);
-    let alone = search::bfs(&later, &settings);
+    let alone = bfs(&later, &settings);
     assert!(matches!(alone.verdict, Verdict::Violated { .. }), "{}", alone.verdict);
-    let together = search::bfs_from(&[begin, later], &settings);
+    let together = bfs_from(&[begin, later], &settings);
     assert!(matches!(together.verdict, Verdict::Violated { .. }), "{}", together.verdict);
 }
 
@@ -73,9 +74,9 @@ fn a_start_deeper_than_the_limit_is_checked() {
     let begin = counter(0);
     let later = after(&begin, 5);
     let settings = Settings::default().invariant(count_is(5).not()).max_depth(2);
-    let results = search::bfs_from(&[begin.clone(), later], &settings);
+    let results = bfs_from(&[begin.clone(), later], &settings);
     assert!(matches!(results.verdict, Verdict::Violated { .. }), "{}", results.verdict);
-    let results = search::bfs(&begin, &settings);
+    let results = bfs(&begin, &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Depth));
 }
 
@@ -90,14 +91,14 @@ fn an_invariant_comes_before_a_goal_of_the_same_depth_also_in_a_start() {
         view.nodes::<Counter>().any(|(_, counter)| counter.n == 2 && counter.bits == 0)
     });
     let settings = Settings::default().invariant(invariant).goal(goal);
-    let results = search::bfs_from(&[begin, later], &settings);
+    let results = bfs_from(&[begin, later], &settings);
     assert!(matches!(results.verdict, Verdict::Violated { .. }), "{}", results.verdict);
 }
 
 #[test]
 #[should_panic(expected = "must come from one call of `State::initial`")]
 fn states_of_two_systems_are_not_mixed() {
-    search::bfs_from(&[counter(0), counter(0)], &Settings::default().max_depth(1));
+    bfs_from(&[counter(0), counter(0)], &Settings::default().max_depth(1));
 }
 
 /// The tables of a random search are emptied when they are full, which changes nothing.
@@ -108,8 +109,7 @@ fn a_random_search_finds_the_same_with_full_tables() {
         view.nodes::<Counter>().all(|(_, counter)| counter.n < 16 || counter.bits & 0xfff != 0xab5)
     });
     let settings = Settings { minimize: false, ..Settings::default().invariant(pattern).max_depth(16) };
-    let random = RandomDfs { seed: 1, probes: Some(20_000) };
-    let [small, large] = [0, 500].map(|padding| search::random_dfs(&counter(padding), &settings, random));
+    let [small, large] = [0, 500].map(|padding| random_dfs(&counter(padding), &settings, 1, Some(20_000)));
     assert!(matches!(small.verdict, Verdict::Violated { .. }), "{}", small.verdict);
     // A node takes some 20 kilobytes, and many of them are different, so they do not fit.
     assert!(large.stats.states > 20_000, "{} states", large.stats.states);
@@ -120,7 +120,7 @@ fn a_random_search_finds_the_same_with_full_tables() {
 #[test]
 fn a_random_search_without_a_depth_ends_with_its_states() {
     let settings = Settings::default().max_states(1_000);
-    let results = search::random_dfs(&counter(0), &settings, RandomDfs { seed: 1, probes: None });
+    let results = random_dfs(&counter(0), &settings, 1, None);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::States));
     assert!(results.stats.states < 1_100, "{}", results.stats.states);
 }

@@ -3,6 +3,7 @@
 use framework::testing::predicate::results_ok;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use search::{Settings, State};
+use search_tests::queries::bfs;
 
 #[path = "../../benches/peers/mod.rs"]
 mod peers;
@@ -12,7 +13,7 @@ use peers::world::SharedNodes;
 
 fn assert_same_count(name: &str, system: &System, invariants: &[Predicate], max_depth: Option<u32>) {
     let settings = Settings { invariants: invariants.to_vec(), max_depth, ..Settings::default() };
-    let results = search::bfs(&State::initial(system).expect("the nodes start"), &settings);
+    let results = bfs(&State::initial(system).expect("the nodes start"), &settings);
     assert!(results.trace.is_none(), "{name}: {}", results.verdict);
     let model = SharedNodes::new(system, invariants);
     assert_eq!(stateright_model::count_states(model, max_depth), results.stats.states, "{name}");

@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use framework::Address;
 use framework::testing::{Event, Outcome, Step, StepPredicate};
 use models::raft::{Server, system};
-use search::{Settings, State, bfs};
+use search::{Settings, State};
+use search_tests::queries::bfs;
 
 fn whole(
     name: &str,

@@ -9,6 +9,7 @@ use framework::{Address, Context, Durable, Node};
 use search::{Faults, Results, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
 use search_tests::faults::tried_faults;
+use search_tests::queries::{self, bfs};
 use search_tests::sample::Doing;
 use serde::{Deserialize, Serialize};
 
@@ -254,9 +255,8 @@ fn enumerate(start: &State, servers: usize, budget: (u16, u16), cap: usize) -> L
 /// Searches with one, two and eight threads and on disk, and checks that the answers are the same.
 fn search(start: &State, settings: &Settings, seed: u64) -> Results {
     let settings = Settings { symmetry: true, ..settings.clone() };
-    let mut all: Vec<Results> = [1, 2, 8]
-        .map(|threads| search::bfs(start, &Settings { threads: Some(threads), ..settings.clone() }))
-        .into();
+    let mut all: Vec<Results> =
+        [1, 2, 8].map(|threads| bfs(start, &Settings { threads: Some(threads), ..settings.clone() })).into();
     let starts = std::slice::from_ref(start);
     all.push(search_on_disk(starts, &settings, &mut Dice::new(seed), seed.is_multiple_of(10)));
     let text = |results: &Results| {
@@ -371,7 +371,7 @@ fn finds_the_same_as_a_search_without_symmetry() {
                 delivery.sender(Address::server(1), false);
             });
         }
-        let plain = search::bfs(&start, &settings);
+        let plain = bfs(&start, &settings);
         let results = search(&start, &settings, seed);
         let kind = |verdict: &Verdict| verdict.word();
         assert_eq!(kind(&results.verdict), kind(&plain.verdict), "{}", results.coverage.symmetry);
@@ -417,7 +417,7 @@ fn orbits_add_up_to_known_numbers_of_states() {
     }
     let elections = models::raft::system(5, 0, 0, 2);
     let settings = Settings::default().max_depth(6).invariant(models::raft::election_safety());
-    let all = search::bfs(&State::initial(&elections).unwrap(), &settings).stats.states;
+    let all = bfs(&State::initial(&elections).unwrap(), &settings).stats.states;
     let (states, sum) = represented(&elections, &settings);
     assert_eq!(sum, all);
     assert!(states * 30 < all, "{states} of {all}");
@@ -465,9 +465,7 @@ fn a_reduced_search_checks_the_same_nodes() {
                 > 1
         });
         let without_symmetry = plain.prune(bound.clone()).invariant(noted.clone());
-        if search::BreadthFirst::new(&without_symmetry).reduce(true).run(&starts).results.verdict
-            == Verdict::Exhausted
-        {
+        if queries::reduced(&starts, &without_symmetry).results.verdict == Verdict::Exhausted {
             let expected = std::mem::take(&mut *seen.lock().unwrap());
             let searched = reduce_in_all_ways(
                 &starts,
@@ -522,9 +520,9 @@ fn sorting_finds_one_state_of_each_orbit_in_any_group() {
             }
 
             let start = State::initial(&system).unwrap();
-            let plain = search::bfs(&start, &Settings::default()).stats;
+            let plain = bfs(&start, &Settings::default()).stats;
             let settings = Settings { symmetry: true, ..Settings::default() };
-            let symmetric = search::bfs(&start, &settings).stats;
+            let symmetric = bfs(&start, &settings).stats;
 
             assert_eq!(symmetric.represented, plain.levels, "{links}");
             assert!(symmetric.states * permutations < plain.states * 2, "{links}: {symmetric:?}");

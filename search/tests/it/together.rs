@@ -5,29 +5,26 @@ use std::thread;
 
 use framework::testing::{Lab, LabOptions, Scenario};
 use portable::os::sockets;
-use search::{BreadthFirst, Peers, Results, Searched, Settings, State};
+use search::{Details, Peers, Report, Results, Settings, State};
 use search_tests::processes::{in_processes, words};
+use search_tests::queries::{bfs, query};
 use search_tests::results::report;
 
 /// Lets several processes share a breadth-first search.
-pub(crate) fn run_together(
-    count: usize,
-    starts: &[State],
-    settings: &Settings,
-    reduce: bool,
-) -> Vec<Searched> {
+pub(crate) fn run_together(count: usize, starts: &[State], settings: &Settings, reduce: bool) -> Vec<Report> {
     in_processes(count, |number, peers| {
-        let settings = settings.clone().threads(1 + number % 2);
-        BreadthFirst::new(&settings).reduce(reduce).run_with(starts, &peers).unwrap()
+        let mut query = query(&settings.clone().threads(1 + number % 2));
+        (query.reduce, query.peers) = (reduce, Some(peers.into()));
+        query.run(&starts).unwrap()
     })
 }
 
 /// Checks that each of several processes finds what one process finds, and returns that.
 fn compare(counts: &[usize], start: &State, settings: &Settings) -> Results {
-    let alone = search::bfs(start, &Settings { threads: Some(1), ..settings.clone() });
+    let alone = bfs(start, &Settings { threads: Some(1), ..settings.clone() });
     let expected = report(&alone);
     for count in counts {
-        for Searched { results, shares, .. } in
+        for Report { results, details: Details { shares, .. }, .. } in
             run_together(*count, std::slice::from_ref(start), settings, false)
         {
             assert_eq!(report(&results), expected, "{count} processes");
@@ -75,7 +72,11 @@ fn a_lost_process_ends_the_search_without_a_result() {
     let (start, settings) = scenario(&raft_lab::Raft, 3, 1, None);
     let (ours, mut theirs) = sockets::pair().unwrap();
     let lost = thread::scope(|scope| {
-        let search = scope.spawn(|| search::bfs_with(&Peers::join(ours).unwrap(), &start, &settings));
+        let search = scope.spawn(|| {
+            let mut query = query(&settings);
+            query.peers = Some(Peers::join(ours).unwrap().into());
+            query.run(&start)
+        });
         theirs.write_all(&words(&[2, 0])).unwrap();
         // It says why, in place of an answer.
         let reason = "process 1 ended";

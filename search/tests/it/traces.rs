@@ -5,7 +5,8 @@ use framework::testing::{Event, Outcome, Predicate, StepPredicate, System};
 use models::adversarial::{Logger, delivery_log};
 use models::paxos::{self, Mistake, Proposer};
 use models::{timer_ring, two_phase_commit};
-use search::{Delivery, RandomDfs, ReplayError, Results, Settings, State, StepError, Target, Trace, Verdict};
+use search::{Delivery, ReplayError, Results, Settings, State, StepError, Target, Trace, Verdict};
+use search_tests::queries::{bfs, random_dfs};
 
 const VALUES: [&str; 2] = ["x", "y"];
 
@@ -53,7 +54,7 @@ fn a_violation_of_paxos_is_the_shortest_and_the_same_with_any_number_of_threads(
         let mut first = None;
         for threads in [1, 2, 3, 8] {
             let settings = agreement().threads(threads);
-            let results = search::bfs(&start, &settings);
+            let results = bfs(&start, &settings);
             check(&results, &settings);
             let trace = results.trace.as_ref().unwrap();
             assert_eq!((trace.events.len(), trace.found_len, results.stats.depth), (10, 10, 10));
@@ -65,7 +66,7 @@ fn a_violation_of_paxos_is_the_shortest_and_the_same_with_any_number_of_threads(
 
 #[test]
 fn the_counterexample_names_the_decisions() {
-    let results = search::bfs(&bad_paxos(), &agreement());
+    let results = bfs(&bad_paxos(), &agreement());
     let Verdict::Violated { invariant, outcome } = &results.verdict else { panic!("{}", results.verdict) };
     assert_eq!(invariant, "agreement");
     assert_eq!(outcome.reason(), "proposer1 decided x, but proposer2 decided y");
@@ -77,7 +78,7 @@ fn the_counterexample_names_the_decisions() {
 /// acceptor, and the fixed last event, require.
 #[test]
 fn a_trace_is_in_reading_order() {
-    let results = search::bfs(&bad_paxos(), &agreement());
+    let results = bfs(&bad_paxos(), &agreement());
     let events = events(&results);
     let about = |i: usize| if events[i].contains("proposer1") { 1 } else { 2 };
     let changes = (1..events.len()).filter(|i| about(*i) != about(i - 1)).count();
@@ -97,7 +98,7 @@ fn reading_order_ends_in_the_state_that_was_found() {
     ] {
         for minimize in [false, true] {
             let settings = Settings { minimize, ..Settings::default().goal(goal.clone()) };
-            let results = search::bfs(&start, &settings);
+            let results = bfs(&start, &settings);
             check(&results, &settings);
             let trace = results.trace.as_ref().unwrap();
             // The search is breadth-first, so every event is necessary; only the order may differ.
@@ -122,12 +123,12 @@ fn reading_order_ends_in_the_state_that_was_found() {
 fn a_trace_of_a_stage_includes_its_past() {
     let begin = bad_paxos();
     let decided = Settings::default().goal(paxos::decided());
-    let first = search::bfs(&begin, &decided);
+    let first = bfs(&begin, &decided);
     let stage = first.goal_state().unwrap();
     assert_eq!((first.stats.depth, stage.depth()), (5, 5));
 
     let settings = agreement();
-    let results = search::bfs(stage, &settings);
+    let results = bfs(stage, &settings);
     check(&results, &settings);
     let trace = results.trace.as_ref().unwrap();
     assert_eq!((trace.start.depth(), trace.events.len(), results.stats.depth), (5, 5, 10));
@@ -149,7 +150,7 @@ fn a_random_trace_is_minimized_to_the_same_violation() {
     let mut first = None;
     for threads in [1, 2, 3, 8] {
         let settings = agreement().max_depth(60).threads(threads);
-        let results = search::random_dfs(&begin, &settings, RandomDfs { seed: 1, probes: Some(5_000) });
+        let results = random_dfs(&begin, &settings, 1, Some(5_000));
         check(&results, &settings);
         let trace = results.trace.as_ref().unwrap();
         assert!(trace.found_len >= 2 * trace.events.len(), "{} {}", trace.found_len, trace.events.len());
@@ -161,7 +162,7 @@ fn a_random_trace_is_minimized_to_the_same_violation() {
 #[test]
 fn a_trace_that_is_not_minimized_is_the_path_of_the_search() {
     let settings = Settings { minimize: false, ..agreement().max_depth(60) };
-    let results = search::random_dfs(&bad_paxos(), &settings, RandomDfs { seed: 7, probes: Some(5_000) });
+    let results = random_dfs(&bad_paxos(), &settings, 7, Some(5_000));
     let trace = results.trace.as_ref().unwrap();
     assert_eq!(trace.events.len(), trace.found_len);
     search::replay(trace, &settings.delivery).unwrap();
@@ -193,7 +194,7 @@ fn a_trace_that_is_not_minimized_is_the_path_of_the_search() {
 #[test]
 fn detours_of_nodes_are_left_out_at_once() {
     let settings = agreement();
-    let results = search::bfs(&bad_paxos(), &settings);
+    let results = bfs(&bad_paxos(), &settings);
     let trace = results.trace.as_ref().unwrap();
     let states = search::replay(trace, &settings.delivery).unwrap();
     let changes_nothing = |event: &Event, after: &State| {
@@ -242,11 +243,7 @@ fn other_messages_stand_in_for_those_that_no_longer_exist() {
 #[test]
 fn the_reason_fits_the_shortened_trace() {
     let settings = agreement();
-    let results = search::random_dfs(
-        &bad_paxos(),
-        &settings.clone().max_depth(60),
-        RandomDfs { seed: 7, probes: Some(5_000) },
-    );
+    let results = random_dfs(&bad_paxos(), &settings.clone().max_depth(60), 7, Some(5_000));
     let trace = results.trace.clone().unwrap();
     let Verdict::Violated { invariant, outcome } = results.verdict.clone() else {
         panic!("{}", results.verdict)
@@ -292,7 +289,7 @@ fn minimizing_keeps_the_invariant_that_was_violated() {
         view.nodes::<Proposer>().all(|(_, proposer)| proposer.accept_acks.len() < 2)
     });
     let settings = agreement();
-    let results = search::bfs(&bad_paxos(), &settings);
+    let results = bfs(&bad_paxos(), &settings);
     let with_both = Settings { invariants: vec![no_ack, paxos::agreement()], ..settings };
     let trace = results.trace.as_ref().unwrap();
     assert!(search::is_one_minimal(trace, &Target::new(&results.verdict, &with_both)));
@@ -307,10 +304,7 @@ fn a_trace_to_a_violated_step_ends_in_a_step_that_changes_something() {
     });
     let settings = Settings::default().step_invariant(heard);
     let begin = start(&timer_ring::system(2, 2));
-    for results in [
-        search::bfs(&begin, &settings),
-        search::random_dfs(&begin, &settings, RandomDfs { seed: 1, probes: Some(100) }),
-    ] {
+    for results in [bfs(&begin, &settings), random_dfs(&begin, &settings, 1, Some(100))] {
         let trace = results.trace.as_ref().unwrap();
         let states = search::replay(trace, &settings.delivery).unwrap();
         let [.., before, after] = &states[..] else { panic!("there is a step") };

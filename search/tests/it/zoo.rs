@@ -9,7 +9,8 @@ use std::time::{Duration, SystemTime};
 
 use framework::testing::{Outcome, Predicate, StepPredicate, System};
 use framework::{Address, Context, Data, Node};
-use search::{Budget, RandomDfs, Results, Settings, State, StepError, Verdict};
+use search::{Budget, Results, Settings, State, StepError, Verdict};
+use search_tests::queries::{self, bfs, random_dfs};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -71,12 +72,12 @@ fn alone(node: impl Node) -> State {
 /// Searches breadth-first, and checks that guided and random searches find the same handler at fault.
 fn search(node: impl Node) -> Results {
     let settings = Settings::default().max_depth(6);
-    let results = search::bfs(&alone(node.clone()), &settings);
+    let results = bfs(&alone(node.clone()), &settings);
     let guided =
-        search::guided(&alone(node.clone()), &settings.clone().max_states(300), &Default::default(), 1)
+        queries::guided(&alone(node.clone()), &settings.clone().max_states(300), &Default::default(), 1)
             .results;
     assert_eq!(handler_at_fault(&guided), handler_at_fault(&results), "{}", guided.verdict);
-    let random = search::random_dfs(&alone(node), &settings, RandomDfs { seed: 1, probes: Some(20) });
+    let random = random_dfs(&alone(node), &settings, 1, Some(20));
     assert_eq!(handler_at_fault(&random), handler_at_fault(&results), "{}", random.verdict);
     results
 }
@@ -472,22 +473,21 @@ fn impatient(threads: usize) -> Settings {
 #[test]
 fn a_handler_that_does_not_return() {
     for threads in [4, 5] {
-        let results = search::bfs(&alone(Hangs::default()), &impatient(threads));
+        let results = bfs(&alone(Hangs::default()), &impatient(threads));
         insta::allow_duplicates! {
             insta::assert_snapshot!(text(&results.verdict), @"handler hung: on_message(Number) of server1 (Hangs): it has not returned for 200ms; look for an infinite loop, or a call that blocks until another handler has run");
         }
         let events: Vec<String> = results.trace.unwrap().events.iter().map(ToString::to_string).collect();
         assert_eq!(events, ["server1 receives Go from server1", "server1 receives Number(1) from server1"]);
         // The next search with as many threads is not disturbed.
-        let results = search::bfs(&alone(Tame { count: 0 }), &impatient(threads));
+        let results = bfs(&alone(Tame { count: 0 }), &impatient(threads));
         assert_eq!((results.verdict, &results.stats.levels[..]), (Verdict::Exhausted, &[1, 1, 1, 1][..]));
     }
 }
 
 #[test]
 fn a_handler_that_does_not_return_in_a_random_search() {
-    let random = RandomDfs { seed: 1, probes: Some(10) };
-    let results = search::random_dfs(&alone(Hangs::default()), &impatient(6), random);
+    let results = random_dfs(&alone(Hangs::default()), &impatient(6), 1, Some(10));
     assert!(matches!(results.verdict, Verdict::HandlerHung(_)), "{}", results.verdict);
     assert_eq!(results.trace.unwrap().events.len(), 2);
 }
@@ -504,12 +504,12 @@ fn a_handler_that_does_not_return_disturbs_no_other_search_at_the_same_time() {
     let threads = 7;
     let hung = thread::spawn(move || {
         let settings = Settings { handler_time: Duration::from_secs(2), ..impatient(threads) };
-        search::bfs(&many(Hangs::default()), &settings).verdict
+        bfs(&many(Hangs::default()), &settings).verdict
     });
     thread::sleep(Duration::from_millis(500));
     let other = soon(move || {
         let settings = Settings { threads: Some(threads), ..Settings::default() };
-        search::bfs(&alone(Tame { count: 0 }), &settings).verdict
+        bfs(&alone(Tame { count: 0 }), &settings).verdict
     });
     assert!(matches!(hung.join().unwrap(), Verdict::HandlerHung(_)));
     assert_eq!(other, Some(Verdict::Exhausted), "`None` if it never ended");
@@ -551,8 +551,7 @@ fn minimizing_does_not_run_into_a_handler_that_does_not_return() {
                     view.nodes::<HangsOutOfOrder>().any(|(_, node)| node.seen.contains(&2))
                 });
                 let settings = impatient(9).goal(goal);
-                let random = RandomDfs { seed, probes: Some(1) };
-                search::random_dfs(&alone(HangsOutOfOrder::default()), &settings, random)
+                random_dfs(&alone(HangsOutOfOrder::default()), &settings, seed, Some(1))
             })
             .find(|results| matches!(results.verdict, Verdict::GoalFound { .. }))
             .map(|results| results.trace.unwrap().events.len())
@@ -597,7 +596,7 @@ fn predicates_that_panic() {
         settings.clone().goal(never("bad goal")),
         settings.clone().prune(never("bad prune")),
     ] {
-        let results = search::bfs(&alone(Tame { count: 0 }), &settings);
+        let results = bfs(&alone(Tame { count: 0 }), &settings);
         let kind = text(&results.verdict).replace("goal`", "_`").replace("prune`", "_`");
         insta::allow_duplicates! {
             insta::assert_snapshot!(kind.replace("invariant`", "_`"), @"the predicate `bad _` panicked: cannot count to 2, at search/tests/it/zoo.rs:_:_");
@@ -616,8 +615,7 @@ fn predicates_that_panic() {
         assert_eq!(trace.events.len(), 2);
         search::replay(&trace, &settings.delivery).unwrap();
 
-        let random = RandomDfs { seed: 0, probes: Some(10) };
-        let results = search::random_dfs(&alone(Tame { count: 0 }), &settings, random);
+        let results = random_dfs(&alone(Tame { count: 0 }), &settings, 0, Some(10));
         assert!(matches!(results.verdict, Verdict::PredicatePanicked { .. }), "{}", results.verdict);
     }
 }
@@ -630,7 +628,7 @@ fn a_step_invariant_that_panics() {
         Outcome::holds()
     });
     let settings = Settings::default().step_invariant(bad);
-    let results = search::bfs(&alone(Tame { count: 0 }), &settings);
+    let results = bfs(&alone(Tame { count: 0 }), &settings);
     assert!(text(&results.verdict).starts_with("the predicate `bad step` panicked: cannot count to 2, at "));
     assert_eq!(results.trace.unwrap().events.len(), 2);
 }
@@ -643,7 +641,7 @@ fn a_predicate_that_reads_the_text_of_a_state() {
     for i in 1..=2 {
         system.add(Address::server(i), Tame { count: 0 }).unwrap();
     }
-    let results = search::bfs(&State::initial(&system).unwrap(), &Settings::default().invariant(invariant));
+    let results = bfs(&State::initial(&system).unwrap(), &Settings::default().invariant(invariant));
     assert!(matches!(results.verdict, Verdict::Violated { .. }), "{}", results.verdict);
     assert_eq!(results.trace.unwrap().events.len(), 3);
 }
@@ -778,7 +776,7 @@ where
 
 #[test]
 fn equality_and_hash_that_lie_hide_nothing() {
-    let results = search::bfs(&alone(Liar { value: 0_u32 }), &Settings::default());
+    let results = bfs(&alone(Liar { value: 0_u32 }), &Settings::default());
     assert_eq!(results.verdict, Verdict::Exhausted);
     // Both messages and both timers count: value 0 to 2 before any timer, then with one timer gone, and with both.
     let brute: u64 = {

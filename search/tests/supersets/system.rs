@@ -205,13 +205,7 @@ impl Rules {
             system.add(Address::server(number), server).expect("the address is new");
         }
 
-        let scenario = Scenario {
-            system,
-            invariants: Vec::new(),
-            step_invariants: Vec::new(),
-            monitors: Vec::new(),
-            goals: Vec::new(),
-        };
+        let scenario = Scenario { system, ..Scenario::default() };
         Problem {
             scenario,
             protocol: Arc::new(self),

@@ -15,7 +15,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use framework::testing::{Outcome, Predicate, StepPredicate};
-use search::{Delivery, RandomDfs, Results, Settings, State, StepError, Verdict};
+use search::{Delivery, Results, Settings, State, StepError, Verdict};
+use search_tests::queries::{bfs, random_dfs};
 use serde::{Deserialize, Serialize};
 use supervisor::{Activity, Cause, Child, Supervised, Supervisor};
 
@@ -101,11 +102,7 @@ fn search_for(task: &Task, child: &Child) -> Results {
         ..Settings::default()
     };
     let settings = with_predicates(settings.threads(task.threads), task);
-    if task.random {
-        search::random_dfs(&start, &settings.max_depth(9), RandomDfs { seed: 3, probes: Some(50) })
-    } else {
-        search::bfs(&start, &settings)
-    }
+    if task.random { random_dfs(&start, &settings.max_depth(9), 3, Some(50)) } else { bfs(&start, &settings) }
 }
 
 fn with_predicates(settings: Settings, task: &Task) -> Settings {

@@ -4,7 +4,7 @@ use framework::testing::{Event, HistoryVariable, Predicate, StepPredicate, Syste
 use framework::{Address, Context, Node};
 use replayer::Ground;
 use search::record::{Asked, Recorder};
-use search::{CancelToken, RandomDfs, Settings, State, Trace, Verdict};
+use search::{CancelToken, Query, Settings, State, Strategy, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 use trace::question::{Aim, Ask, Job, Reply, Setup};
 
@@ -66,8 +66,9 @@ fn path(garbles: bool) -> Trace {
 
 /// Returns the failure of a walk, and asserts that a kept trace and a script have the same.
 fn failure(settings: &Settings, path: &Trace) -> Option<Verdict> {
-    let walks = RandomDfs { seed: 0, probes: Some(10) };
-    let walked = Some(search::random_dfs(&path.start, settings, walks).verdict).filter(Verdict::is_failure);
+    let mut walks = Query::new(settings.clone());
+    (walks.strategy, walks.probes) = (Strategy::Random, Some(10));
+    let walked = Some(walks.run(&path.start).unwrap().results.verdict).filter(Verdict::is_failure);
     assert_eq!(corpus::failure_on(settings, path).map(|(verdict, _)| verdict), walked);
 
     let request = Request { verdict_only: true, ..Request::default() };

@@ -59,21 +59,15 @@ pub(crate) fn granted_memory() -> Option<u64> {
 
 /// Searches. The result depends on no clock.
 pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Result<Report, QueryError> {
-    let search = |settings: Settings, reduce, calls| {
-        let mut query = Query::new(settings);
-        (query.reduce, query.max_handler_calls) = (reduce, Some(calls));
-        query.settings.max_states.get_or_insert(u64::MAX);
-        query.run(&starts)
-    };
     let calls = handler_calls(settings, need);
     if need == Need::ReducedBudget {
-        return search(settings.clone(), true, calls);
+        return query(settings.clone(), true, calls).run(&starts);
     }
 
     let reduced = |share: u64| {
         // All depths include those of the stage.
         let max_states = settings.max_states.map(|states| states / share);
-        search(Settings { max_states, max_depth: None, ..settings.clone() }, true, calls / share)
+        query(Settings { max_states, max_depth: None, ..settings.clone() }, true, calls / share).run(&starts)
     };
     let before =
         (need == Need::Budget && settings.max_depth.is_none()).then(|| reduced(SHARE_BEFORE)).transpose()?;
@@ -89,12 +83,21 @@ pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Resul
         }
         before => before,
     };
-    let plain = search(settings.clone(), false, calls)?;
+    let plain = query(settings.clone(), false, calls).run(&starts)?;
     let Verdict::BudgetSpent(budget) = plain.results.verdict else { return Ok(plain) };
     let after = (need == Need::Decision && matches!(budget, Budget::States | Budget::Memory))
         .then(|| reduced(SHARE_AFTER))
         .transpose()?;
     Ok(before.or(after).filter(|report| decides(report, settings)).unwrap_or(plain))
+}
+
+/// Returns a query that has only the limits of a stage.
+fn query(settings: Settings, reduce: bool, calls: u64) -> Query {
+    let mut query = Query::new(settings);
+    query.reduce = reduce;
+    query.max_handler_calls = Some(calls);
+    query.settings.max_states.get_or_insert(u64::MAX);
+    query
 }
 
 /// Returns whether a reduced search, which has no depth limit, is exhausted or has a finding within the depth of the stage.
@@ -174,12 +177,11 @@ mod tests {
     }
 
     #[test]
-    fn a_misspelt_address_gets_a_warning() {
+    fn a_misspelt_address_is_refused() {
         let mut settings = Settings::default();
         settings.delivery.partition([&[framework::Address::numbered("sever", 1)][..]]);
-        let mut left_out = crate::left_out::LeftOut::default();
-        left_out.add(&search(&start(1, 0), &settings, Need::Goal).unwrap(), &settings);
-        let reason = left_out.warnings.first().unwrap();
+        let verdict = search(&start(1, 0), &settings, Need::Goal).unwrap().results.verdict;
+        let Verdict::Refused { reason } = verdict else { panic!("{verdict}") };
         assert!(reason.contains("names `sever1`, but this system has no such node"), "{reason}");
     }
 
@@ -189,12 +191,10 @@ mod tests {
             search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget).unwrap();
         assert!(searched.details.out_of_work);
         assert_eq!(searched.results.stats.states, 1_000);
-        let found = search::can_always_finish_within(
-            &start(i32::MAX, 0),
-            &Settings::default(),
-            &Predicate::always(),
-            5_000,
-        );
-        assert_eq!((found.search.verdict.word(), found.search.stats.states), ("budget-states", 100));
+
+        let mut query = query(Settings::default(), false, 5_000);
+        query.liveness.push(search::Liveness::CanFinish(Predicate::always()));
+        let results = query.run(&start(i32::MAX, 0)[0]).unwrap().results;
+        assert_eq!((results.verdict.word(), results.stats.states), ("budget-states", 100));
     }
 }

@@ -265,13 +265,7 @@ mod tests {
         }
 
         fn scenario(&self, _: &LabOptions) -> Result<Scenario, String> {
-            Ok(Scenario {
-                system: System::new(),
-                invariants: Vec::new(),
-                step_invariants: Vec::new(),
-                monitors: Vec::new(),
-                goals: Vec::new(),
-            })
+            Ok(Scenario { system: System::new(), ..Scenario::default() })
         }
     }
 

@@ -1,7 +1,5 @@
 //! One stage of a search test: its settings, its aim, and whether it met it.
 
-use std::cell::{Cell, OnceCell};
-
 use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Predicate, StepPredicate};
@@ -200,13 +198,8 @@ impl<'a, Aim> Stage<'a, Aim> {
         self
     }
 
-    /// Searches, or repeats the failure of an earlier run, and judges the result.
-    fn run(
-        &mut self,
-        starts: &[State],
-        search: impl FnOnce(&Settings) -> Result<Report, QueryError>,
-        judge: Judge,
-    ) -> Result<Results, Failed> {
+    /// Begins the stage. It fails at once if the failure of an earlier run recurs.
+    fn begin(&mut self, starts: &[State]) -> Result<(), Failed> {
         self.test.fit_group(&mut self.settings, starts);
         let context = &mut self.test.context;
         context.begin_stage(&self.name, self.settings.max_states);
@@ -216,8 +209,15 @@ impl<'a, Aim> Stage<'a, Aim> {
             context.end_stage(stage_record(&self.name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        let report = search(&self.settings)?;
+        Ok(())
+    }
+
+    /// Ends the stage with the judgement on its search.
+    fn end(&mut self, starts: &[State], report: Report, judge: Judge) -> Result<Results, Failed> {
+        let context = &mut self.test.context;
         context.note_omissions(&report, &self.settings);
+
+        let stage = StageContext { context, name: &self.name, settings: &self.settings, starts };
         let (results, out_of_work) = (report.results, report.details.out_of_work);
         let mut failure = judge(&stage, &results);
         if let Some(failure) = failure.as_mut().filter(|_| out_of_work) {
@@ -314,39 +314,20 @@ impl Stage<'_, ToGoal> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
-        let (starts, disturbs, shallow) = (start.states(), self.test.disturbs, self.aim.shallow);
-        let second_try = OnceCell::new();
-        let stuck = self.test.groups.stuck_in(starts).filter(|_| shallow.is_none());
-        let is_stuck = Cell::new(false);
-        let search = |settings: &Settings| {
-            match stuck.as_ref().map(|stuck| pursuit::glance(starts, settings, stuck)).transpose()? {
-                Some(Glance::Found(report)) => return Ok(report),
-                Some(Glance::Stuck(report)) => {
-                    is_stuck.set(true);
-                    return Ok(report);
-                }
-                Some(Glance::Undecided) | None => {}
-            }
-            let report = pursuit::seek(starts, settings, Need::Goal, shallow)?;
-            if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
-            {
-                return Ok(report);
-            }
-            Ok(match with_lent_timers(settings, starts, disturbs, shallow)? {
-                Some((_, lent)) if matches!(lent.results.verdict, search::Verdict::GoalFound { .. }) => lent,
-                lent => {
-                    second_try.get_or_init(|| {
-                        lent.and_then(|(nodes, lent)| {
-                            stage_failure::second_try(&nodes, &lent.results.verdict)
-                        })
-                    });
-                    report
-                }
-            })
+        let starts = start.states();
+        let stuck = self.test.groups.stuck_in(starts).filter(|_| self.aim.shallow.is_none());
+        self.begin(starts)?;
+
+        let glance = stuck.map(|stuck| pursuit::glance(starts, &self.settings, &stuck)).transpose()?;
+        let is_stuck = matches!(glance, Some(Glance::Stuck(_)));
+        let (report, second_try) = match glance {
+            Some(Glance::Found(report) | Glance::Stuck(report)) => (report, None),
+            Some(Glance::Undecided) | None => self.pursue(starts)?,
         };
-        let mut results = self.run(starts, search, &|stage, results| {
-            let mut failure = judge::goal_stage(stage, results, is_stuck.get())?;
-            second_try.get().into_iter().flatten().for_each(|line| failure.say(line));
+
+        let mut results = self.end(starts, report, &|stage, results| {
+            let mut failure = judge::goal_stage(stage, results, is_stuck)?;
+            second_try.iter().for_each(|line| failure.say(line));
             Some(failure)
         })?;
         results.goal_states.iter_mut().for_each(|state| state.end_stage(&self.name));
@@ -357,6 +338,22 @@ impl Stage<'_, ToGoal> {
             || results.goal_states.first().map(|state| (search::record::system_of(state), state.history()));
         crate::audit::audit(&self.test.context, way)?;
         Ok(Reached { goal, states: results.goal_states, stats: results.stats })
+    }
+
+    /// Searches for the goal, and then with lent timers. Also returns a line about a second try that has not reached it either.
+    fn pursue(&self, starts: &[State]) -> Result<(Report, Option<String>), QueryError> {
+        let report = pursuit::seek(starts, &self.settings, Need::Goal, self.aim.shallow)?;
+        if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_)) {
+            return Ok((report, None));
+        }
+
+        Ok(match with_lent_timers(&self.settings, starts, self.test.disturbs, self.aim.shallow)? {
+            Some((_, lent)) if matches!(lent.results.verdict, search::Verdict::GoalFound { .. }) => {
+                (lent, None)
+            }
+            Some((nodes, lent)) => (report, stage_failure::second_try(&nodes, &lent.results.verdict)),
+            None => (report, None),
+        })
     }
 }
 
@@ -377,11 +374,11 @@ impl Stage<'_, Perhaps> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Option<Reached>, Failed> {
-        let mut results = self.run(
-            start.states(),
-            |settings| pursuit::seek(start.states(), settings, Need::Decision, None),
-            &judge::optional_stage,
-        )?;
+        let starts = start.states();
+        self.begin(starts)?;
+        let report = pursuit::seek(starts, &self.settings, Need::Decision, None)?;
+        let mut results = self.end(starts, report, &judge::optional_stage)?;
+
         results.goal_states.iter_mut().for_each(|state| state.end_stage(&self.name));
         if self.aim.is_situation {
             self.test.situation(self.name.trim_end_matches(", perhaps"), !results.goal_states.is_empty());
@@ -509,19 +506,26 @@ impl Stage<'_, Covering> {
             });
             return Ok(Explored { stats: search::Stats::default() });
         }
-        let (aim, starts, seed) = (self.aim, start.states(), self.test.context.seed);
-        let budget = if self.is_reduced { Need::ReducedBudget } else { Need::Budget };
-        let search = |settings: &Settings| match aim {
+
+        self.begin(start)?;
+        let aim = self.aim;
+        let report = match aim {
             Covering::Probes(probes) => {
-                let mut query = Query::new(settings.clone());
-                (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
-                query.run(&starts)
+                let mut query = Query::new(self.settings.clone());
+                query.strategy = Strategy::Random;
+                query.seed = self.test.context.seed;
+                query.probes = Some(probes);
+                query.run(&start)?
             }
-            Covering::States(_) => effort::search(starts, settings, budget),
-            Covering::All | Covering::Depth(_) => effort::search(starts, settings, Need::Decision),
+            Covering::States(_) if self.is_reduced => {
+                effort::search(start, &self.settings, Need::ReducedBudget)?
+            }
+            Covering::States(_) => effort::search(start, &self.settings, Need::Budget)?,
+            Covering::All | Covering::Depth(_) => effort::search(start, &self.settings, Need::Decision)?,
         };
+
         let results =
-            self.run(starts, search, &|stage, results| judge::covering_stage(stage, results, aim))?;
+            self.end(start, report, &|stage, results| judge::covering_stage(stage, results, aim))?;
         Ok(Explored { stats: results.stats })
     }
 }

@@ -133,7 +133,7 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
-    use framework::testing::{Bound, LabOption, LabOptions, Predicate, Requirements, Scenario};
+    use framework::testing::{Bound, LabOption, LabOptions, Predicate, Scenario};
     use models::register::Register;
     use tempfile::TempDir;
     use trace::TraceFile;
@@ -641,13 +641,9 @@ mod tests {
         fn options(&self) -> Vec<LabOption> {
             Register.options()
         }
-        fn requirements(&self, _: &LabOptions) -> Requirements {
-            let mut requirements = Requirements::default();
-            requirements.assumptions.push(Predicate::holds("silent", |view| view.envelopes().is_empty()));
-            requirements
-        }
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
-            Register.scenario(options)
+            let assumptions = vec![Predicate::holds("silent", |view| view.envelopes().is_empty())];
+            Ok(Scenario { assumptions, ..Register.scenario(options)? })
         }
     }
 

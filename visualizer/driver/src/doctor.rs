@@ -361,7 +361,7 @@ mod tests {
 
     use framework::testing::System;
     use framework::{Address, Context, Node};
-    use search::{Settings, State};
+    use search::{Query, Settings, State};
     use serde::{Deserialize, Serialize};
 
     use super::*;
@@ -405,7 +405,7 @@ mod tests {
             system.add(Address::server(number), node.clone()).unwrap();
         }
         let settings = Settings { max_states: Some(2000), ..Settings::default() };
-        let profile = search::profile(&State::initial(&system).unwrap(), &settings);
+        let profile = Query::new(settings).profile(&State::initial(&system).unwrap());
         let examined = Examined { profile: &profile, later: None, growth: None };
         let diagnosis = Diagnosis::of("sick", "cargo lab doctor sick", "cargo lab search sick", examined);
         diagnosis.lines(examined, &[]).join("\n")
@@ -462,7 +462,7 @@ mod tests {
             let mut system = System::new();
             system.add(Address::server(1), Counter { careful, ..Counter::default() }).unwrap();
             system.add(Address::server(2), Counter::default()).unwrap();
-            let profile = search::profile(&State::initial(&system).unwrap(), &Settings::default());
+            let profile = Query::default().profile(&State::initial(&system).unwrap());
             let examined = Examined { profile: &profile, later: None, growth: None };
             Diagnosis::of("count", "cargo lab doctor count", "cargo lab search count", examined)
                 .lines(examined, &[])
@@ -482,7 +482,7 @@ mod tests {
         let profile = |careful: bool| {
             let mut system = System::new();
             system.add(Address::server(1), Counter { careful, ..Counter::default() }).unwrap();
-            search::profile(&State::initial(&system).unwrap(), &Settings::default())
+            Query::default().profile(&State::initial(&system).unwrap())
         };
         let later = |careful| Later { profile: profile(careful), from_a_result: true };
         let (well, ill) = (later(true), later(false));
@@ -513,7 +513,7 @@ mod tests {
         let mut system = System::new();
         system.add(Address::server(1), node).unwrap();
         let settings = Settings { max_states: Some(max_states), ..Settings::default() };
-        search::profile(&State::initial(&system).unwrap(), &settings)
+        Query::new(settings).profile(&State::initial(&system).unwrap())
     }
 
     fn told(first: &Profile, later: Option<&Later>, growth: Option<&Growth>) -> String {
@@ -582,7 +582,7 @@ mod tests {
         let profile = |role: Role| {
             let mut system = System::new();
             system.add(Address::server(1), role).unwrap();
-            search::profile(&State::initial(&system).unwrap(), &Settings::default())
+            Query::default().profile(&State::initial(&system).unwrap())
         };
         let first = profile(Role::Follower);
         assert!(told(&first, None, None).contains("ok: no field is skipped by serde"));
@@ -603,7 +603,7 @@ mod tests {
     fn a_wrapped_node_is_never_to_be_removed() {
         let mut system = System::new();
         system.add(Address::server(1), Role::Follower).unwrap();
-        let mut profile = search::profile(&State::initial(&system).unwrap(), &Settings::default());
+        let mut profile = Query::default().profile(&State::initial(&system).unwrap());
         let row = |(path, without): (&str, u64)| ProfileRow {
             item: ProfileItem::Field { node_type: "Wrapper".to_owned(), path: path.to_owned() },
             distinct: 5,

@@ -72,7 +72,7 @@ pub(crate) fn ground(
         None => State::supervised(&scenario.system, supervision).map_err(|error| error.to_string())?,
     };
     let mut goals = scenario.goals.clone();
-    if let Some(end) = &search.setup.requirements.end
+    if let Some(end) = &search.setup.scenario.end
         && goals.iter().all(|goal| goal.name() != end.name())
         && way.predicates.iter().any(|recorded| recorded.name == end.name())
     {

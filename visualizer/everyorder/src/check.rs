@@ -4,14 +4,14 @@ use std::cell::RefCell;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::thread;
 use std::time::Duration;
-use std::{slice, thread};
 
 use child::job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};
-use foreign::{Host, Identity};
+use foreign::{CheckError, Host, Hosted, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
-use search::{Disk, Query, Results, Search, Settings, Start, Strategy, Syntax, Verdict};
+use search::{Disk, Query, Results, Settings, Start, Strategy, Syntax, Verdict};
 use trace::titles::{self, Names};
 
 use crate::drawn::{self, Prepared, Systems};
@@ -305,7 +305,7 @@ impl Check {
         self.with(SearchOption::Strategy(strategy))
     }
 
-    /// Searches breadth first, and [drops dominated states](search::BreadthFirst::reduce). Another strategy after it is refused.
+    /// Searches breadth first, and [drops dominated states](search::Query::reduce). Another strategy after it is refused.
     pub fn reduce(mut self) -> Self {
         self.job.query.strategy = Strategy::Bfs;
         self.with(SearchOption::Reduce)
@@ -457,22 +457,32 @@ struct Foreign<'a> {
 }
 
 impl Start for Foreign<'_> {
-    /// Notes the identity on which the verdict rests.
-    fn search(&self, settings: &Settings, search: Search<'_>, notes: &mut Vec<String>) -> Results {
+    /// Its review notes the identity on which the verdict rests.
+    fn prepare(&self, settings: &Settings) -> Result<search::Prepared<'_>, Box<Results>> {
         let build = |host: &Host| {
             let model = (self.build)(host).links(self.links);
             Ok(self.drift.into_iter().fold(model, Model::drift).scenario.system)
         };
-        let checked = foreign::check(self.identity, build, settings, |start, settings| {
-            search(slice::from_ref(start), settings)
-        });
-        let checked = match checked {
-            Err(foreign::CheckError::Start(error)) => return Verdict::from(error).into(),
-            other => other.expect("a model is a valid system"),
+        let hosted = Hosted::new(self.identity, build, settings).map_err(not_started)?;
+
+        let (states, max_memory) = (vec![hosted.start.clone()], Some(hosted.max_memory));
+        let review = |results, notes: &mut Vec<String>| {
+            let checked = match hosted.review(results) {
+                Ok(checked) => checked,
+                Err(error) => return not_started(error),
+            };
+            let own_notes = Vec::from_iter(checked.to_string().lines().skip(1).map(str::to_owned));
+            notes.extend_from_slice(&own_notes);
+            self.notes.borrow_mut().extend(own_notes);
+            checked.results
         };
-        let own_notes = Vec::from_iter(checked.to_string().lines().skip(1).map(str::to_owned));
-        notes.extend_from_slice(&own_notes);
-        self.notes.borrow_mut().extend(own_notes);
-        checked.results
+        Ok(search::Prepared { states, max_memory, review: Box::new(review) })
+    }
+}
+
+fn not_started(error: CheckError) -> Results {
+    match error {
+        CheckError::Start(error) => Verdict::from(error).into(),
+        other => panic!("a model is a valid system: {other}"),
     }
 }

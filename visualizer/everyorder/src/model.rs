@@ -5,8 +5,7 @@ use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::picture::Picture;
 use framework::testing::{
-    Action, Guidance, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System, SystemError,
-    Workload,
+    Action, Guidance, Links, Pace, Predicate, Scenario, StepPredicate, System, SystemError, Workload,
 };
 use framework::{Address, Client, Drift, Node};
 
@@ -54,7 +53,6 @@ use framework::{Address, Client, Drift, Node};
 pub struct Model {
     pub(crate) scenario: Scenario,
     pub(crate) guidance: Guidance,
-    pub(crate) requirements: Requirements,
 }
 
 impl Model {
@@ -64,8 +62,8 @@ impl Model {
     }
 
     pub(crate) fn into_setup(self) -> Setup {
-        let Self { scenario, guidance, requirements } = self;
-        Setup { scenario, guidance, requirements, rules: Vec::new() }
+        let Self { scenario, guidance } = self;
+        Setup { scenario, guidance, rules: Vec::new() }
     }
 
     /// Adds a node.
@@ -161,7 +159,7 @@ impl Model {
     /// Without it, [`Check::deadlock`](crate::Check::deadlock) lets an execution stop where the [goals](Self::goal) hold. The goal "a request was served" would then hide a
     /// deadlock at the second request.
     pub fn ends_when(mut self, end: Predicate) -> Self {
-        self.requirements.end = Some(match &self.requirements.end {
+        self.scenario.end = Some(match &self.scenario.end {
             Some(earlier) => earlier.or(&end),
             None => end,
         });
@@ -171,19 +169,19 @@ impl Model {
     /// Adds a property that the environment guarantees, such as "at most one node is down". A state that violates it is neither
     /// checked nor expanded.
     pub fn assume(mut self, assumption: Predicate) -> Self {
-        self.requirements.assumptions.push(assumption);
+        self.scenario.assumptions.push(assumption);
         self
     }
 
     /// Requires that in every fair run, whenever `trigger` holds, `response` holds then or later.
     pub fn leads_to(mut self, trigger: Predicate, response: Predicate) -> Self {
-        self.requirements.leads_to.push((trigger, response));
+        self.scenario.leads_to.push((trigger, response));
         self
     }
 
     /// Requires that in every fair run, a property holds forever from some point on.
     pub fn eventually_always(mut self, property: Predicate) -> Self {
-        self.requirements.eventually_always.push(property);
+        self.scenario.eventually_always.push(property);
         self
     }
 
@@ -214,8 +212,7 @@ impl Default for Model {
 
 impl From<System> for Model {
     fn from(system: System) -> Self {
-        let scenario =
-            Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] };
-        Self { scenario, guidance: Guidance::default(), requirements: Requirements::default() }
+        let scenario = Scenario { system, ..Scenario::default() };
+        Self { scenario, guidance: Guidance::default() }
     }
 }

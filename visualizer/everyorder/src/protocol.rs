@@ -1,6 +1,6 @@
 //! A named family of models, from which command-line options choose one.
 
-use framework::testing::{Bound, Guidance, Lab, LabOption, LabOptions, Requirements, Scenario, System};
+use framework::testing::{Bound, Guidance, Lab, LabOption, LabOptions, Scenario, System};
 
 use crate::model::Model;
 
@@ -93,10 +93,6 @@ impl Lab for Protocol {
 
     fn guidance(&self, options: &LabOptions, _: &System) -> Guidance {
         self.model(options).map(|model| model.guidance).unwrap_or_default()
-    }
-
-    fn requirements(&self, options: &LabOptions) -> Requirements {
-        self.model(options).map(|model| model.requirements).unwrap_or_default()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

@@ -255,13 +255,7 @@ impl Lab for Changed {
             let text = format!("{}-{number}", self.says);
             system.add(Address::client(number), register::Writer { server, text, done: false }).unwrap();
         }
-        Ok(Scenario {
-            system,
-            invariants: vec![register::texts_are_kept()],
-            step_invariants: vec![],
-            monitors: vec![],
-            goals: vec![],
-        })
+        Ok(Scenario { system, invariants: vec![register::texts_are_kept()], ..Scenario::default() })
     }
     fn rules(&self, _: &LabOptions, _: &System) -> Vec<Rule> {
         vec![Rule::new("no client writes", |path, event| {
@@ -781,7 +775,7 @@ impl Lab for Votes {
         let mut system = System::new();
         system.add(Address::server(1), Hasty { votes: 0 }).unwrap();
         let (invariants, step_invariants, monitors, goals) = (vec![], vec![], vec![], vec![]);
-        Ok(Scenario { system, invariants, step_invariants, monitors, goals })
+        Ok(Scenario { system, invariants, step_invariants, monitors, goals, ..Scenario::default() })
     }
 }
 

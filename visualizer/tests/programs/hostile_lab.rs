@@ -180,13 +180,7 @@ impl Lab for Hostile {
             let client = Asker { asked: 0, answered: 0 };
             system.add_client(Address::client(1), client, workload).map_err(|error| error.to_string())?;
         }
-        Ok(Scenario {
-            system,
-            invariants: Vec::new(),
-            step_invariants: Vec::new(),
-            monitors: Vec::new(),
-            goals: Vec::new(),
-        })
+        Ok(Scenario { system, ..Scenario::default() })
     }
 }
 

@@ -57,7 +57,7 @@ impl<D: Design> Lab for Deployed<D> {
         add_servers(&mut system, &self.design, count, count, &features).map_err(|error| error.to_string())?;
         let invariants = Group::<D::Server>::of(&system).invariants();
         let (step_invariants, monitors, goals) = Default::default();
-        Ok(Scenario { system, invariants, step_invariants, monitors, goals })
+        Ok(Scenario { system, invariants, step_invariants, monitors, goals, ..Scenario::default() })
     }
 }
 

@@ -27,7 +27,14 @@ impl Lab for Gossip {
 
     fn scenario(&self, _: &LabOptions) -> Result<Scenario, String> {
         let (invariants, step_invariants, monitors, goals) = Default::default();
-        Ok(Scenario { system: gossip(self.0, self.1), invariants, step_invariants, monitors, goals })
+        Ok(Scenario {
+            system: gossip(self.0, self.1),
+            invariants,
+            step_invariants,
+            monitors,
+            goals,
+            ..Scenario::default()
+        })
     }
 }
 

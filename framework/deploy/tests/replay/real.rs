@@ -60,7 +60,7 @@ impl<D: Design> Lab for Watched<D> {
         // With pipelining a leader saves entries late; the properties of steps say what a crash may take.
         invariants.extend((!self.options.pipelining).then(|| durable_state_is_current(&group)));
         let step_invariants = group.step_invariants();
-        Ok(Scenario { system, invariants, step_invariants, monitors: Vec::new(), goals: Vec::new() })
+        Ok(Scenario { system, invariants, step_invariants, ..Scenario::default() })
     }
 }
 

@@ -12,12 +12,12 @@ use etcd_store::{AmoCommand, AuthUpdate, Caller, KvCommand, KvStore, Put, Update
 use framework::testing::predicate::{client_done, client_has_results};
 use framework::testing::{ContextOf, Workload};
 use framework::{Address, Durable, Node};
-use search::{Settings, bfs};
+use search::Settings;
 use serde::{Deserialize, Serialize};
 
 use crate::designs::named::{BATCHING, NAIVE};
 use crate::designs::{Flaw, Variant};
-use crate::support::{SERVER, assert_violates, client, led, led_with, safety, stage};
+use crate::support::{SERVER, assert_violates, bfs, client, led, led_with, safety, stage};
 
 const SECOND: Address = Address::server(2);
 const THIRD: Address = Address::server(3);

@@ -8,11 +8,11 @@ use etcd_raft::{
 };
 use framework::testing::{ContextOf, Guidance, Healing, Predicate, Workload};
 use framework::{Address, Client, Node};
-use search::{Budget, Results, State, Verdict, guided};
+use search::{Budget, Results, Strategy, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::designs::{ALL, VariantServer};
-use crate::support::{assert_violates, client, safety, story};
+use crate::support::{assert_violates, client, query, safety, story};
 
 const MEMBERS: u16 = 3;
 const SERVERS: u16 = 5;
@@ -179,7 +179,9 @@ where
             shape.fact(servers.len() as u64);
         }
     });
-    guided(&State::initial(&system).unwrap(), &settings, &guidance.with_healing(healing), 1).results
+    let mut query = query(&settings);
+    (query.strategy, query.guidance, query.seed) = (Strategy::Guided, guidance.with_healing(healing), 1);
+    query.run(&system).unwrap().results
 }
 
 /// The same search must find the bug, or its pass would say little.

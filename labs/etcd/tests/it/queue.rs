@@ -8,11 +8,12 @@ use etcd_raft::{ELECTION_TIMEOUT, Handout, Inspect, Message, Options, RaftServer
 use etcd_store::{AmoCommand, Answer, AuthUpdate, Caller, KvCommand, Query, Range, Refusal, Update};
 use framework::testing::{ContextOf, Outcome, Predicate};
 use framework::{Address, Node};
-use search::{RandomDfs, Settings, State, Verdict, bfs, random_dfs};
+use search::{Settings, State, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::support::{
-    SERVER, assert_covered, assert_nothing_wrong, assert_violates, client, safety, stage, story,
+    SERVER, assert_covered, assert_nothing_wrong, assert_violates, bfs, client, random_dfs, safety, stage,
+    story,
 };
 
 const EXCLUSIVE: &str = "only the oldest key of a queue has its turn";
@@ -212,12 +213,12 @@ fn a_turn_is_exclusive_while_users_change_and_leases_expire() {
 fn a_turn_is_exclusive_while_leaders_change() {
     let start = contended(&start(3, false));
     let settings = settings().max_depth(start.depth() + 200).crashes(1).restarts(1);
-    assert_nothing_wrong(&random_dfs(&start, &settings, RandomDfs { seed: 1, probes: Some(100) }));
+    assert_nothing_wrong(&random_dfs(&start, &settings, 1, 100));
     // Such walks get far enough: in one of them, a new leader hands the turn over.
     let succeeded = settings.goal(gateway(client(2), |node| node.granted.is_some())).with_delivery(|d| {
         d.node(SERVER, false).node_timers(SERVER, false);
     });
-    let results = random_dfs(&start, &succeeded, RandomDfs { seed: 1, probes: Some(5000) });
+    let results = random_dfs(&start, &succeeded, 1, 5000);
     assert!(matches!(results.verdict, Verdict::GoalFound { .. }), "{}", story(&results));
 }
 

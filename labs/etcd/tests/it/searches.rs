@@ -4,10 +4,12 @@ use etcd::{EtcdServer, Replica, store_linearizable};
 use etcd_raft::{Design, Handout, Inspect, Options, RaftServer};
 use framework::testing::Predicate;
 use framework::testing::predicate::client_has_results;
-use search::{RandomDfs, Settings, bfs, random_dfs};
+use search::Settings;
 
 use crate::designs::{ALL, CURT, QUIRKY};
-use crate::support::{SERVER, assert_covered, assert_nothing_wrong, client, led, safety, stage};
+use crate::support::{
+    SERVER, assert_covered, assert_nothing_wrong, bfs, client, led, random_dfs, safety, stage,
+};
 
 /// A lease that one client holds and keeps alive, and that ends if its time is over before that.
 const LEASE: &[&[&str]] = &[&["GRANT:7:5", "HOLD:7:k:v", "KEEP:7"], &["GET:k"]];
@@ -51,7 +53,7 @@ fn leases_last_with_any_right_raft() {
 fn leases_last_in_long_walks() {
     let start = led(&Handout, 3, &Options::default(), LEASE);
     let settings = safety::<RaftServer>().max_depth(start.depth() + 100).crashes(2).restarts(2);
-    assert_nothing_wrong(&random_dfs(&start, &settings, RandomDfs { seed: 1, probes: Some(500) }));
+    assert_nothing_wrong(&random_dfs(&start, &settings, 1, 500));
 }
 
 /// Responses are those of one store, with the same revisions, also of transactions.
@@ -63,6 +65,5 @@ fn results_are_linearizable() {
     let settings = safety::<RaftServer>().monitor(store_linearizable());
     let depth = start.depth() + 6;
     assert_covered(&bfs(&start, &settings.clone().max_depth(depth)), depth);
-    let walks = RandomDfs { seed: 1, probes: Some(500) };
-    assert_nothing_wrong(&random_dfs(&start, &settings.max_depth(start.depth() + 80), walks));
+    assert_nothing_wrong(&random_dfs(&start, &settings.max_depth(start.depth() + 80), 1, 500));
 }

@@ -6,7 +6,7 @@ use etcd_raft::{Design, ELECTION_TIMEOUT, Inspect, Options, Role};
 use etcd_store::{AmoCommand, KvCommand, KvParser, KvWorkload};
 use framework::Address;
 use framework::testing::{Predicate, Workload};
-use search::{Results, Settings, State, Verdict, bfs};
+use search::{Query, Results, Settings, State, Strategy, Verdict};
 
 use crate::designs::VariantServer;
 
@@ -106,4 +106,21 @@ pub(crate) fn assert_covered(results: &Results, depth: u32) {
 pub(crate) fn assert_violates(results: &Results, expected: &str) {
     let Verdict::Violated { invariant, .. } = &results.verdict else { panic!("{}", story(results)) };
     assert_eq!(invariant, expected, "{}", story(results));
+}
+
+/// Returns a query that is not repeated with lazy clients.
+pub(crate) fn query(settings: &Settings) -> Query {
+    let mut query = Query::new(settings.clone());
+    query.keeps_pace = true;
+    query
+}
+
+pub(crate) fn bfs(start: &State, settings: &Settings) -> Results {
+    query(settings).run(start).unwrap().results
+}
+
+pub(crate) fn random_dfs(start: &State, settings: &Settings, seed: u64, probes: u64) -> Results {
+    let mut query = query(settings);
+    (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
+    query.run(start).unwrap().results
 }

@@ -328,6 +328,7 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
             step_invariants,
             monitors,
             goals: vec![goal],
+            ..Scenario::default()
         });
     }
 
@@ -338,7 +339,7 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     ]
     .concat();
     let step_invariants = scope.step_invariants::<D>(&group);
-    Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
+    Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal], ..Scenario::default() })
 }
 
 /// Returns the commands of all administrators in the value of `--admin`.

@@ -4,9 +4,9 @@
 use framework::testing::AnyNode;
 use raft::predicates::{Group, election_safety, leads};
 use raft::{ErasedDesign, Handout, RaftServer};
-use search::{Settings, bfs};
+use search::Settings;
 
-use crate::support::{Lab, assert_goal, clients, server};
+use crate::support::{Lab, assert_goal, bfs, clients, server};
 
 #[test]
 fn an_erased_server_has_the_name_and_the_bytes_of_the_server() {

@@ -4,11 +4,11 @@
 use framework::testing::predicate::clients_done;
 use raft::{Design, Handout};
 use raft_variants::ALL;
-use search::{RandomDfs, Settings, random_dfs};
+use search::Settings;
 use trace::Model;
 use trace::model::picture::Room;
 
-use crate::support::{Lab, clients};
+use crate::support::{Lab, clients, random_dfs};
 
 const ROOM: Room = Room { width: 120, nodes: 9 };
 const SEEDS: u64 = 12;
@@ -18,7 +18,7 @@ fn executions(design: &impl Design) -> Vec<Model> {
     let lab = Lab::new(design, 3, clients(1, &["PUT:k:v", "PUT:k:w"]));
     let settings = lab.terms_up_to(Settings::default(), 3).goal(clients_done()).max_depth(400);
     let execution = |seed| {
-        let found = random_dfs(&lab.start(), &settings, RandomDfs { seed, probes: Some(20_000) });
+        let found = random_dfs(&lab.start(), &settings, seed, 20_000);
         Model::new(search::record::record(&found, &settings, Default::default(), "dfs").expect("it is found"))
     };
     (0..SEEDS).map(execution).collect()

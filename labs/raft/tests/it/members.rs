@@ -7,9 +7,9 @@ use framework::testing::predicate::clients_done;
 use framework::testing::{System, Workload};
 use raft::predicates::{Group, durable_state_is_current, some_leader, term_above};
 use raft::{AdminParser, Design, Handout, Options, RaftServer, Reconfigurable, add_servers};
-use search::{Faults, Results, Settings, State, bfs};
+use search::{Faults, Results, Settings, State};
 
-use crate::support::{assert_covered, assert_goal, assert_nothing_wrong, client, server, workload};
+use crate::support::{assert_covered, assert_goal, assert_nothing_wrong, bfs, client, server, workload};
 
 const MEMBERS: Options = Options {
     snapshot_every: None,

@@ -7,9 +7,9 @@ use framework::testing::predicate::clients_done;
 use framework::testing::{Outcome, Predicate};
 use raft::predicates as p;
 use raft::{Handout, Inspect, RaftServer, Role};
-use search::{Settings, Verdict, bfs, bfs_from};
+use search::{Settings, Verdict};
 
-use crate::support::{Lab, assert_goal, client, clients, server, story, workload};
+use crate::support::{Lab, assert_goal, bfs, bfs_from, client, clients, server, story, workload};
 
 /// Whether `server` has the committed entries of `other`.
 fn has_committed(server: &RaftServer, other: &RaftServer, before_term: u64) -> bool {

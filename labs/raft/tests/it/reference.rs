@@ -8,9 +8,12 @@ use framework::Address;
 use framework::testing::predicate::{clients_done, results_ok};
 use raft::predicates::{self, Group};
 use raft::{Design, Handout, Options, RaftClient, RaftServer};
-use search::{Faults, RandomDfs, Settings, bfs, bfs_from, random_dfs};
+use search::{Faults, Settings};
 
-use crate::support::{Lab, assert_covered, assert_goal, assert_nothing_wrong, client, clients, server};
+use crate::support::{
+    Lab, assert_covered, assert_goal, assert_nothing_wrong, bfs, bfs_from, client, clients, random_dfs,
+    server,
+};
 
 const PUT: &[&str] = &["PUT:k:v"];
 
@@ -97,7 +100,7 @@ fn nothing_is_wrong_far_away() {
             let mut settings = lab.all_safety().monitor(appends_linearizable()).max_depth(200);
             settings.faults = Faults::default();
             settings.faults.crashes(faults).restarts(faults);
-            let results = random_dfs(&lab.start(), &settings, RandomDfs { seed: 1, probes: Some(100) });
+            let results = random_dfs(&lab.start(), &settings, 1, 100);
             assert_nothing_wrong(&results);
         }
     }
@@ -153,7 +156,7 @@ fn clients_get_the_right_results() {
     let lab = Lab::new(&Handout, 3, vec![(client(1), workload.clone()), (client(2), workload)]);
     let settings = Settings { max_time: Some(Duration::from_secs(600)), ..lab.safety() };
     let settings = settings.invariant(results_ok()).max_depth(300);
-    let results = random_dfs(&lab.start(), &settings, RandomDfs { seed: 7, probes: Some(100) });
+    let results = random_dfs(&lab.start(), &settings, 7, 100);
     assert_nothing_wrong(&results);
 }
 
@@ -199,7 +202,7 @@ fn nothing_is_wrong_with_pipelining() {
     for faults in [0, 3] {
         let mut far = safety().monitor(appends_linearizable()).max_depth(200);
         far.faults.crashes(faults).restarts(faults);
-        assert_nothing_wrong(&random_dfs(&lab.start(), &far, RandomDfs { seed: 1, probes: Some(1000) }));
+        assert_nothing_wrong(&random_dfs(&lab.start(), &far, 1, 1000));
     }
     let lab = Lab::new(&Pipelined, 3, clients(1, PUT));
     let all = Settings { invariants: lab.group.invariants(), ..Settings::default() };

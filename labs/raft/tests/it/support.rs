@@ -6,7 +6,7 @@ use framework::Address;
 use framework::testing::{System, Workload};
 use raft::predicates::{Group, durable_state_is_current, term_above};
 use raft::{Design, system};
-use search::{Results, Settings, State};
+use search::{Query, Results, Settings, State, Strategy};
 
 pub(crate) fn server(number: u16) -> Address {
     Address::server(number)
@@ -89,4 +89,25 @@ pub(crate) fn story(results: &Results) -> String {
 pub(crate) fn assert_goal(results: &Results) -> u32 {
     assert!(matches!(results.verdict, search::Verdict::GoalFound { .. }), "{}", story(results));
     results.goal_states[0].depth()
+}
+
+/// Returns a query that is not repeated with lazy clients.
+pub(crate) fn query(settings: &Settings) -> Query {
+    let mut query = Query::new(settings.clone());
+    query.keeps_pace = true;
+    query
+}
+
+pub(crate) fn bfs(start: &State, settings: &Settings) -> Results {
+    query(settings).run(start).unwrap().results
+}
+
+pub(crate) fn random_dfs(start: &State, settings: &Settings, seed: u64, probes: u64) -> Results {
+    let mut query = query(settings);
+    (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
+    query.run(start).unwrap().results
+}
+
+pub(crate) fn bfs_from(starts: &[State], settings: &Settings) -> Results {
+    query(settings).run(&starts).unwrap().results
 }

@@ -4,9 +4,9 @@
 use raft::predicates as p;
 use raft_variants::named::NAIVE;
 use raft_variants::{ALL, Flaw, Variant, VariantServer};
-use search::{RandomDfs, Results, Settings, Verdict, bfs, bfs_from, random_dfs};
+use search::{Results, Settings, Verdict};
 
-use crate::support::{Lab, client, clients, server, story, workload};
+use crate::support::{Lab, bfs, bfs_from, client, clients, random_dfs, server, story, workload};
 
 /// Three or more servers and two clients with an append each, without part 4's rule.
 fn lab(flaw: Flaw, base: Variant, servers: u16, clients: u16) -> Lab<Variant> {
@@ -54,7 +54,7 @@ fn the_trace_of_a_double_vote_is_the_fixture_of_the_viewer() {
 fn the_trace_of_different_entries_is_the_fixture_of_the_viewer() {
     let lab = lab(Flaw::TrustsCommit, NAIVE, 3, 2);
     let settings = Settings::default().invariant(p::state_machine_safety::<VariantServer>()).max_depth(120);
-    let found = random_dfs(&lab.start(), &settings, RandomDfs { seed: 1, probes: Some(3000) });
+    let found = random_dfs(&lab.start(), &settings, 1, 3000);
     let Verdict::Violated { invariant, .. } = &found.verdict else { panic!("{}", story(&found)) };
     assert_eq!(invariant, "state machine safety", "{}", story(&found));
     is_the_fixture("different_entries", &found, &settings, "random");

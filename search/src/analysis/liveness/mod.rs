@@ -51,9 +51,9 @@ pub(crate) const NO_INIT: &str =
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Liveness {
-    /// The goal is reachable from every state; see [`can_always_finish`](crate::can_always_finish).
+    /// The goal is reachable from every state; see [`FinishAnswer`].
     CanFinish(Predicate),
-    /// Every fair run reaches the goal; see [`livelock`](crate::livelock).
+    /// Every fair run reaches the goal; `docs/liveness.md` defines fairness.
     Eventually(Predicate),
     /// In every fair run, whenever the first predicate holds, the second holds then or later.
     LeadsTo(Predicate, Predicate),

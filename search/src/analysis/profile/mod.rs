@@ -124,12 +124,7 @@ impl ProfileRow {
 /// explosion" in `docs/searching.md`.
 ///
 /// Invariants, monitors, goals and stuck states of the settings are ignored; prunes and budgets apply as always.
-pub fn profile(start: &State, settings: &Settings) -> Profile {
-    assuming(start, settings, &[])
-}
-
-/// Does the same for the states that satisfy the assumptions.
-pub(crate) fn assuming(start: &State, settings: &Settings, assumptions: &[Predicate]) -> Profile {
+pub(crate) fn of(start: &State, settings: &Settings, assumptions: &[Predicate]) -> Profile {
     let settings = Settings {
         invariants: Vec::new(),
         step_invariants: Vec::new(),

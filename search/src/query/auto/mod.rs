@@ -23,14 +23,11 @@ use super::report::Report;
 use super::run::Run;
 use super::start::Start;
 use super::{Query, Strategy};
-use crate::model::ignored::Ignored;
 use crate::results::{Budget, Verdict};
 
 /// The options that `auto` adds to a query when it runs it as one of its searches.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TurnOptions {
-    /// The failures that earlier turns have reported.
-    pub(super) ignored: Option<Ignored>,
     /// The first campaign of a guided search that continues an earlier one.
     pub(super) first_campaign: u64,
     /// Whether the reduction begins only once it pays.
@@ -41,10 +38,7 @@ pub(super) struct TurnOptions {
     pub(super) sought: Vec<Predicate>,
 }
 
-/// Runs the search of a turn, or returns `None` if its system cannot be built. Its second argument adapts the query for that system.
-pub type SearchTurn<'a> = &'a mut dyn FnMut(Turn, &dyn Fn(&mut Query)) -> Option<Result<Report, QueryError>>;
-
-/// Like [`SearchTurn`], with the reason why a turn has no report.
+/// Runs the search of a turn. Its second argument adapts the query for the system of that turn.
 pub type SearchDrawn<'a, E> = &'a mut dyn FnMut(Turn, &dyn Fn(&mut Query)) -> Result<Report, Unsearched<E>>;
 
 /// The reason why a drawn system was not searched.
@@ -60,17 +54,6 @@ pub enum Unsearched<E> {
 }
 
 impl Query {
-    /// Does the same as [`run_drawn`](Self::run_drawn), for systems that need no errors of their own.
-    ///
-    /// # Errors
-    ///
-    /// As [`run`](Self::run).
-    pub fn run_systems(&self, start: &dyn Start, search: SearchTurn<'_>) -> Result<Report, QueryError> {
-        self.run_drawn(Some(start), &mut |turn, adapt| {
-            search(turn, adapt).ok_or(Unsearched::Absent)?.map_err(Unsearched::Error)
-        })
-    }
-
     /// Divides the budget among the systems of `search`, until it is spent or all of them are exhausted.
     ///
     /// The query's `own` system gets short searches first, and whatever the others leave. Its goals are searched afterwards, as
@@ -144,9 +127,9 @@ impl Query {
             }
             // The search for liveness is the same after any strategy.
             match plain {
-                None => query.check_liveness(start, &mut report)?,
+                None => query.check_liveness(start, &mut report),
                 Some(plain) if has_checked_liveness(plain) => report.finishes.clone_from(&plain.finishes),
-                Some(_) => self.check_liveness(start, &mut report)?,
+                Some(_) => self.check_liveness(start, &mut report),
             }
         }
 

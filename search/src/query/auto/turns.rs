@@ -143,7 +143,7 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
             query.settings.max_memory = Some(least.max(memory - memory / 4));
 
             let known_failures = self.progress.failures.len();
-            query.run_pausing(start, &mut |paused| {
+            query.run_with_stated_faults(start, &mut |paused| {
                 if in_pauses.is_continue() {
                     in_pauses = self.fill_pause(paused, Some(memory / 4));
                 }

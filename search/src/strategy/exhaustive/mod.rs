@@ -1,6 +1,6 @@
 //! Exhaustive search: runs [`bfs`](super::bfs) or [`reduce`], and starts over whenever a reduction turns out to be unsound.
 
-mod builder;
+pub(crate) mod alone;
 mod coroutine;
 mod coverage_facts;
 mod partial_order;
@@ -17,7 +17,6 @@ use std::time::Instant;
 use framework::sorted::SortedSet;
 use serde::Serialize;
 
-pub use self::builder::BreadthFirst;
 use self::partial_order::PartialOrder;
 use crate::config::Config;
 use crate::counterexample::minimize::Target;
@@ -25,8 +24,8 @@ use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
-use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
-use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::failure::Fallible;
+use crate::storage::peers::{Peers, Share};
 use crate::storage::space::crowding::Crowding;
 use crate::storage::space::pile::{ENDLESS_STATES, Pile, Piled};
 use crate::strategy::bfs::Bfs;
@@ -43,7 +42,7 @@ use crate::strategy::work::{Alternative, Alternatives, LOSSY_STEP, Method, Pause
 const NO_SYMMETRY: &str =
     "the search was reduced, which on these links rules it out; a plain search with a capacity can use it";
 
-/// A [`BreadthFirst`] search, as the engine runs it.
+/// A breadth-first search with its reductions.
 #[derive(Clone, Copy)]
 pub(crate) struct Exhaustive<'c> {
     pub(crate) settings: &'c Config,
@@ -78,18 +77,17 @@ struct RestartState<'c> {
     examines_pauses: bool,
 }
 
-/// The outcome of a [`BreadthFirst`] search.
+/// The outcome of an [`Exhaustive`] search.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Searched {
+pub(crate) struct Searched {
     /// The verdict, the trace and the numbers.
-    pub results: Results,
+    pub(crate) results: Results,
     /// The report of the reduction, if it was requested and the system could be searched.
-    pub reduction: Option<Reduction>,
+    pub(crate) reduction: Option<Reduction>,
     /// The part of each process, if there were several.
-    pub shares: Vec<Share>,
-    /// Whether [`BreadthFirst::max_handler_calls`] ended the search.
-    pub out_of_work: bool,
+    pub(crate) shares: Vec<Share>,
+    /// Whether [`Exhaustive::max_handler_calls`] ended the search.
+    pub(crate) out_of_work: bool,
     pub(crate) remarks: Remarks,
 }
 
@@ -129,7 +127,7 @@ pub(crate) struct Remarks {
     pub(crate) work: Work,
 }
 
-/// The report of [`BreadthFirst::reduce`].
+/// The report of [`Query::reduce`](crate::Query::reduce).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "status", rename_all = "lowercase")]
 #[non_exhaustive]
@@ -169,34 +167,14 @@ impl Searched {
 }
 
 impl Exhaustive<'_> {
-    pub(crate) fn run(self, starts: &[State], pause: Pause<'_>) -> Searched {
-        self.search(starts, Peers::none(), None, pause).expect(IN_MEMORY)
-    }
-
-    pub(crate) fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
-        self.search(starts, peers, None, &mut |_| true).map_err(|failure| match failure {
-            Failure::Lost(lost) => lost,
-            Failure::Disk(_) => unreachable!("the search has no files"),
-        })
-    }
-
-    pub(crate) fn run_on_disk(self, starts: &[State], disk: &Disk) -> Result<Searched, DiskError> {
-        // A system that cannot be searched leaves no files: the next search would have to be told to delete them.
-        if let Err(results) = Engine::new(starts, self.settings) {
-            return Ok(Searched::of(*results));
-        }
-        let mut files = Files::open(disk, starts, self.settings, self.first_plan(starts))?;
+    /// Opens the files in which the search keeps its checkpoints, and perhaps continues from one.
+    fn open(self, disk: &Disk, starts: &[State]) -> Result<Files, DiskError> {
+        let files = Files::open(disk, starts, self.settings, self.first_plan(starts))?;
         if let (Mode::Reduced, Some(reason)) = (&files.plan.mode, reduce::obstacle(starts, self.settings)) {
             let difference = format!("it is reduced, and {reason}");
             return Err(DiskError::Different { folder: disk.folder.clone(), difference });
         }
-        let searched = self.search(starts, Peers::none(), Some(&mut files), &mut |_| true);
-        let mut searched = searched.map_err(|failure| match failure {
-            Failure::Disk(error) => error,
-            Failure::Lost(_) => unreachable!("the search has no peers"),
-        })?;
-        searched.remarks.has_started_again = files.lacked_crashes;
-        Ok(searched)
+        Ok(files)
     }
 
     fn first_plan(self, starts: &[State]) -> Plan {
@@ -211,13 +189,21 @@ impl Exhaustive<'_> {
 
     /// Searches, and starts over whenever the plan changes. If the last attempt runs out of budget, a failure that an earlier
     /// one found is the result.
-    fn search(
+    pub(crate) fn run(
         self,
         starts: &[State],
         peers: &Peers,
-        mut files: Option<&mut Files>,
+        disk: Option<&Disk>,
         pause: Pause<'_>,
     ) -> Fallible<Searched> {
+        // A system that cannot be searched leaves no files: the next search would have to be told to delete them.
+        if disk.is_some()
+            && let Err(results) = Engine::new(starts, self.settings)
+        {
+            return Ok(Searched::of(*results));
+        }
+        let mut files = disk.map(|disk| self.open(disk, starts)).transpose()?;
+
         let plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let starts = &State::with_crashes_in_init(starts, self.settings);
         let begun = Instant::now();
@@ -239,15 +225,16 @@ impl Exhaustive<'_> {
             };
             (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
             let searched = if restart.plan.mode == Mode::Reduced {
-                self.reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut restart, pause)?
+                self.reduced(Reduced::new(engine, peers, files.as_mut()), starts, &mut restart, pause)?
             } else {
-                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut restart, pause)?
+                self.plain(Bfs::stored(engine, peers, files.as_mut()), starts, &mut restart, pause)?
             };
             if let Some(mut searched) = searched {
                 if let Some(decided) = restart.result_of_alternative(&searched.results.verdict, pause) {
                     return Ok(decided);
                 }
 
+                searched.remarks.has_started_again = files.is_some_and(|files| files.lacked_crashes);
                 let RestartState { plan, known, .. } = restart;
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
                 // A limit that is reached in a pause cancels the search.
@@ -607,7 +594,8 @@ mod tests {
             weaker: Weaker::default(),
             max_handler_calls: u64::MAX,
         };
-        let results = search.run(&starts, &mut |_| !HAS_FAILED.load(Relaxed)).results;
+        let results =
+            search.run(&starts, Peers::none(), None, &mut |_| !HAS_FAILED.load(Relaxed)).unwrap().results;
         assert!(results.coverage.symmetry.starts_with("off"), "{}", results.coverage.symmetry);
         assert_eq!(results.verdict.word(), "violated");
     }

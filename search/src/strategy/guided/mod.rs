@@ -29,7 +29,6 @@ use crate::config::Config;
 use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::{Budget, Results};
-use crate::settings::Settings;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
@@ -37,22 +36,18 @@ use crate::strategy::walk::walker::Walker;
 use crate::strategy::walk::{Search, finish, interruption, lock, prepare, table};
 use crate::strategy::work::Work;
 
-/// The budget of a guided search that has no limit on states or time.
-pub const GUIDED_STEPS: u64 = 1_000_000;
-
 /// The memory that one thread may need.
 pub(crate) const THREAD_BYTES: usize = archive::BYTES_MAX + 2 * table::BYTES_MAX;
 
 /// The outcome of a guided search.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Guided {
+pub(crate) struct Guided {
     /// The verdict, the trace and the statistics, in which a walk counts as a probe.
-    pub results: Results,
+    pub(crate) results: Results,
     /// The coverage of abstract states and of healing.
-    pub reach: Reach,
+    pub(crate) reach: Reach,
     /// The state in which the first healing run reached its goal.
-    pub recovered: Option<State>,
+    pub(crate) recovered: Option<State>,
     pub(crate) actions: Vec<ActionUse>,
     pub(crate) work: Work,
 }
@@ -113,30 +108,12 @@ impl fmt::Display for Reach {
 /// With a [`Healing`](framework::testing::Healing) property, some walks end with a fair run that must make progress. A failure is a
 /// [`Verdict::Livelock`](crate::Verdict::Livelock), whose `round` is 0 if the run has no exact cycle.
 ///
-/// [`max_states`](Settings::max_states) counts the steps that change the state; without it or a time limit, the budget is [`GUIDED_STEPS`].
-/// A healing run that has begun is finished, even past that budget or [`max_depth`](Settings::max_depth). State invariants and the determinism of
+/// [`max_states`](crate::Settings::max_states) counts the steps that change the state.
+/// A healing run that has begun is finished, even past that budget or [`max_depth`](crate::Settings::max_depth). State invariants and the determinism of
 /// handlers are checked on a sample of the steps, and a finding is confirmed by a replay with all checks. The result depends on the
 /// seed and not on the number of threads. A search without a finding proves nothing, and ends with a spent budget.
 ///
-/// ```
-/// use framework::testing::{Guidance, Healing, Lab, LabOptions};
-/// use search::{Settings, State};
-///
-/// let own = [("pings".to_owned(), "3".to_owned())].into();
-/// let scenario = pingpong::PingPong.scenario(&LabOptions { own, ..LabOptions::default() })?;
-/// let settings = Settings { invariants: scenario.invariants, ..Settings::default() }.max_states(2_000);
-/// let guidance = Guidance::default().with_healing(Healing::new("clients are answered"));
-///
-/// let found = search::guided(&State::initial(&scenario.system)?, &settings, &guidance, 7);
-/// assert_eq!(found.results.verdict.word(), "budget-states");
-/// assert!(found.reach.healed > Some(0) && !found.reach.growing);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
-    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), guidance, (seed, 0))
-}
-
-/// Does the work of [`guided`], from the campaign with the number `first` on.
+/// It begins with the campaign that has the number `first`.
 pub(crate) fn search(
     start: &State,
     settings: &Config,
@@ -178,8 +155,7 @@ pub(crate) fn search(
 /// Runs the campaigns, and adds their results to those of the start.
 fn run(mut search: Search, start: Walked, guidance: &Guidance, first: u64) -> Walked {
     let settings = &search.plan.settings;
-    let states =
-        settings.max_states.unwrap_or(if settings.max_time.is_some() { u64::MAX } else { GUIDED_STEPS });
+    let states = settings.max_states.unwrap_or(u64::MAX);
     let campaigns = Mutex::new((0..).zip(lengths(first, states.saturating_sub(start.states))));
     let sum = Arc::new(Mutex::new(Sum::new(start, u64::MAX, true)));
     let (own, guidance) = (Arc::clone(&sum), guidance.clone());

@@ -2,9 +2,8 @@
 
 use framework::testing::{Embedding, Guidance, Healing, HistoryVariable, Links, Predicate, System, Workload};
 use framework::{Address, Client, Context, Drift, Node};
-use search::{
-    BreadthFirst, Conclusion, Liveness, Query, RandomDfs, Reduction, Settings, State, StepError, Verdict,
-};
+use search::{Conclusion, Liveness, Query, Reduction, Settings, State, StepError, Verdict};
+use search_tests::queries::{self, bfs, random_dfs};
 use serde::{Deserialize, Serialize};
 
 use super::protocols::leases;
@@ -49,9 +48,9 @@ impl Node for Role {
 }
 
 fn verdicts(start: &State, settings: &Settings) -> [Verdict; 3] {
-    let random = search::random_dfs(start, settings, RandomDfs { seed: 1, probes: None });
-    let guided = search::guided(start, settings, &Guidance::default(), 1).results;
-    [search::bfs(start, settings), random, guided].map(|results| results.verdict)
+    let random = random_dfs(start, settings, 1, None);
+    let guided = queries::guided(start, settings, &Guidance::default(), 1).results;
+    [bfs(start, settings), random, guided].map(|results| results.verdict)
 }
 
 #[test]
@@ -81,9 +80,9 @@ fn leases_that_pile_up_are_refused() {
 fn reductions_say_why_they_are_off() {
     let settings = Settings { symmetry: true, ..Settings::default() };
     let start = leases(1, (1, 2), Some(Drift::NONE), None);
-    let searched = BreadthFirst::new(&settings).reduce(true).run(&[start]);
+    let searched = queries::reduced(&[start], &settings);
     assert!(
-        matches!(searched.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("real time"))
+        matches!(searched.details.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("real time"))
     );
     assert!(searched.results.coverage.symmetry.contains("real time"));
     assert!(searched.results.coverage.commutation.contains("real time"));
@@ -134,10 +133,14 @@ fn healing_runs_keep_time() {
             .when(|_, connected| connected.len() == 2)
             .until(move |view, _| goal.check(view));
         let guidance = Guidance::default().with_healing(healing.within(millis(100)));
-        search::guided(&paused(Links::ReliableFifo), &Settings::default().max_states(20_000), &guidance, 1)
+        queries::guided(&paused(Links::ReliableFifo), &Settings::default().max_states(20_000), &guidance, 1)
     };
     let healed = heal(done());
-    assert!(!healed.results.verdict.is_failure() && healed.recovered.is_some(), "{}", healed.results.verdict);
+    assert!(
+        !healed.results.verdict.is_failure() && healed.details.recovered.is_some(),
+        "{}",
+        healed.results.verdict
+    );
     let stalled = heal(Predicate::never()).results;
     assert!(matches!(stalled.verdict, Verdict::Livelock { .. }), "{}", stalled.verdict);
     let (trace, delivery) = (stalled.trace.unwrap(), search::Delivery::default());

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use framework::testing::{Action, Guidance, Links, Predicate, System};
 use framework::{Address, Context, Drift, Durable, Node, TimerLength};
-use search::{RandomDfs, Settings, State, Verdict};
+use search::{Settings, State, Verdict};
+use search_tests::queries::{self, bfs, random_dfs};
 use serde::{Deserialize, Serialize};
 
 use super::{millis, start};
@@ -12,7 +13,7 @@ use super::{millis, start};
 const FIRST: Address = Address::server(1);
 
 fn is_safe(start: &State, settings: &Settings) -> bool {
-    match search::bfs(start, settings).verdict {
+    match bfs(start, settings).verdict {
         Verdict::Exhausted => true,
         Verdict::Violated { .. } => false,
         other => panic!("{other}"),
@@ -250,7 +251,7 @@ fn a_lease_lock_is_safe_while_the_drift_is_within_its_margin() {
 fn zones_add_few_states_whatever_the_lengths() {
     let states = |lengths, drift: Option<Drift>| {
         let invariant = if drift.is_some() { one_holder().while_leases_hold() } else { Predicate::always() };
-        let results = search::bfs(&leases(3, lengths, drift, None), &restarting().invariant(invariant));
+        let results = bfs(&leases(3, lengths, drift, None), &restarting().invariant(invariant));
         assert_eq!(results.verdict, Verdict::Exhausted);
         results.stats.states
     };
@@ -270,10 +271,9 @@ fn every_strategy_finds_the_usual_mistakes() {
         let settings = if is_correct { settings.clone().max_states(10_000) } else { settings.clone() };
         // Uniform walks rarely complete two quorums.
         let lock = leases(1, (100, promise), Some(Drift::percent(1)), bug);
-        let random =
-            search::random_dfs(&lock, &settings.clone().max_depth(40), RandomDfs { seed: 1, probes: None });
-        let guided = search::guided(&start, &settings, &Guidance::default(), 1).results;
-        for results in [search::bfs(&start, &settings), random, guided] {
+        let random = random_dfs(&lock, &settings.clone().max_depth(40), 1, None);
+        let guided = queries::guided(&start, &settings, &Guidance::default(), 1).results;
+        for results in [bfs(&start, &settings), random, guided] {
             assert_eq!(matches!(results.verdict, Verdict::Violated { .. }), !is_correct, "{promise} {bug:?}");
             assert_eq!(results.verdict.is_failure(), !is_correct);
         }

@@ -3,6 +3,7 @@
 use framework::Drift;
 use framework::testing::Predicate;
 use search::Settings;
+use search_tests::queries::bfs;
 use search_tests::times::check_times;
 
 use super::protocols::{Bug, leases, one_holder};
@@ -11,8 +12,7 @@ use super::protocols::{Bug, leases, one_holder};
 fn a_counterexample_says_how_much_drift_it_needs() {
     let clocks = |lengths, bug, invariant: Predicate| {
         let settings = Settings::default().invariant(invariant);
-        check_times(&search::bfs(&leases(1, lengths, Some(Drift::percent(30)), bug), &settings), &settings)
-            .unwrap()
+        check_times(&bfs(&leases(1, lengths, Some(Drift::percent(30)), bug), &settings), &settings).unwrap()
     };
     let tight = clocks((900, 1_100), None, one_holder().while_leases_hold());
     assert_eq!((tight.needs.as_deref(), tight.times_ns.last()), (Some("10%"), Some(&1_000_000_000)));
@@ -32,7 +32,7 @@ fn a_step_invariant_needs_the_same_drift() {
     let of_steps =
         framework::testing::StepPredicate::new("one holder", move |step| of_states.check(step.after));
     let settings = Settings::default().step_invariant(of_steps);
-    let results = search::bfs(&leases(1, (900, 1_100), Some(Drift::percent(30)), None), &settings);
+    let results = bfs(&leases(1, (900, 1_100), Some(Drift::percent(30)), None), &settings);
     let clocks = check_times(&results, &settings).unwrap();
     assert_eq!(clocks.needs.as_deref(), Some("10%"));
     assert!(clocks.spans.iter().all(|span| span.overdue.is_none()));
@@ -58,11 +58,9 @@ fn a_step_invariant_sees_a_lease_become_overdue() {
 fn the_times_of_a_later_stage_include_the_earlier_ones() {
     let holds =
         Predicate::for_each::<super::protocols::Voter>("nobody holds", |_, it| (!it.holds).into()).not();
-    let first = search::bfs(
-        &leases(1, (900, 1_100), Some(Drift::percent(30)), None),
-        &Settings::default().goal(holds),
-    );
+    let first =
+        bfs(&leases(1, (900, 1_100), Some(Drift::percent(30)), None), &Settings::default().goal(holds));
     let settings = Settings::default().invariant(one_holder().while_leases_hold());
-    let clocks = check_times(&search::bfs(&first.goal_states[0], &settings), &settings).unwrap();
+    let clocks = check_times(&bfs(&first.goal_states[0], &settings), &settings).unwrap();
     assert_eq!((clocks.needs.as_deref(), clocks.spans[0].set), (Some("10%"), 1));
 }

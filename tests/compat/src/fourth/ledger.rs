@@ -141,9 +141,8 @@ impl Lab for Ledger {
         Ok(Scenario {
             system: system(writers, options.own("careful")?),
             invariants: vec![at_most(writers), kept()],
-            step_invariants: Vec::new(),
-            monitors: Vec::new(),
             goals: vec![all_done()],
+            ..Scenario::default()
         })
     }
 }

@@ -126,8 +126,8 @@ impl Job {
 
         self.complete_crashes(&mut query)?;
 
-        query.require(&self.setup.requirements);
-        if self.setup.requirements.end.is_some() {
+        query.require(&self.setup.scenario);
+        if self.setup.scenario.end.is_some() {
             query.settings.stuck.get_or_insert_with(|| self.setup.ends().to_vec());
         }
 

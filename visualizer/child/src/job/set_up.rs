@@ -4,7 +4,7 @@
 use std::fmt;
 
 use framework::testing::predicate::Rule;
-use framework::testing::{Guidance, Lab, LabOptions, Predicate, Requirements, Scenario, guard};
+use framework::testing::{Guidance, Lab, LabOptions, Predicate, Scenario, guard};
 
 /// The reason why the system could not be built.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,12 +48,10 @@ pub fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, NoScena
 /// A system, with all that its lab or model says about it.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// The nodes, the invariants and the goals.
+    /// The nodes and their properties.
     pub scenario: Scenario,
     /// The hints for guided walks.
     pub guidance: Guidance,
-    /// The assumptions and the liveness properties.
-    pub requirements: Requirements,
     /// The rules that name the first wrong step of a counterexample.
     pub rules: Vec<Rule>,
 }
@@ -68,7 +66,6 @@ impl Setup {
         let scenario = scenario(lab, options)?;
         caught(lab, || Self {
             guidance: lab.guidance(options, &scenario.system),
-            requirements: lab.requirements(options),
             rules: lab.rules(options, &scenario.system),
             scenario,
         })
@@ -76,18 +73,13 @@ impl Setup {
 
     /// Returns the predicates of which an execution that stops must satisfy one.
     pub(super) fn ends(&self) -> &[Predicate] {
-        self.requirements.end.as_ref().map_or(&self.scenario.goals, std::slice::from_ref)
+        self.scenario.end.as_ref().map_or(&self.scenario.goals, std::slice::from_ref)
     }
 }
 
 impl From<Scenario> for Setup {
     fn from(scenario: Scenario) -> Self {
-        Self {
-            scenario,
-            guidance: Guidance::default(),
-            requirements: Requirements::default(),
-            rules: Vec::new(),
-        }
+        Self { scenario, guidance: Guidance::default(), rules: Vec::new() }
     }
 }
 

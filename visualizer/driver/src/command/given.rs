@@ -6,7 +6,7 @@ use child::Process;
 use child::job::Job;
 use explainer::Found;
 use framework::testing::{Lab, Predicate, View};
-use search::{Report, Results, Search, Settings, Start, State, Strategy, Syntax};
+use search::{Report, Results, Settings, Start, State, Strategy, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::titles::Names;
@@ -106,8 +106,8 @@ impl Prepared {
 struct Searched(Results);
 
 impl Start for Searched {
-    fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
-        self.0.clone()
+    fn prepare(&self, _: &Settings) -> Result<search::Prepared<'_>, Box<Results>> {
+        Err(Box::new(self.0.clone()))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The register of the crate `models`, with an option that adds a leads-to property.
 
-use everyorder::testing::{Requirements, Scenario};
+use everyorder::testing::Scenario;
 use everyorder::{Lab, LabOption, Options, Predicate};
 use models::register;
 
@@ -21,14 +21,10 @@ impl Lab for Register {
     }
 
     fn scenario(&self, options: &Options) -> Result<Scenario, String> {
-        register::Register.scenario(options)
-    }
-
-    fn requirements(&self, options: &Options) -> Requirements {
-        let mut requirements = Requirements::default();
+        let mut scenario = register::Register.scenario(options)?;
         if options.own["leads-to"] == "true" {
-            requirements.leads_to.push((Predicate::always(), register::all_done()));
+            scenario.leads_to.push((Predicate::always(), register::all_done()));
         }
-        requirements
+        Ok(scenario)
     }
 }

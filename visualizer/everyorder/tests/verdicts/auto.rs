@@ -186,7 +186,7 @@ impl Lab for Dials {
             1 => vec![Predicate::always().named("below 20")],
             _ => vec![number("below 20", |it| it < 20), number("below 50", |it| it < 50)],
         };
-        Ok(Scenario { system, invariants, step_invariants: vec![], monitors: vec![], goals: vec![] })
+        Ok(Scenario { system, invariants, ..Scenario::default() })
     }
 
     fn rules(&self, _: &Options, _: &System) -> Vec<Rule> {
@@ -283,7 +283,7 @@ impl Lab for Varied {
         for server in [1, 2] {
             system.add(Address::server(server), Dial { number: 0, size: 3 }).unwrap();
         }
-        Ok(Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] })
+        Ok(Scenario { system, ..Scenario::default() })
     }
 }
 

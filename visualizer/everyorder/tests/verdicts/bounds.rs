@@ -88,10 +88,11 @@ fn auto_keeps_what_any_system_leaves_open() {
     (query.strategy, query.assumptions) = (Strategy::Auto, vec![accurate()]);
     let system = |answers| with_perfect_detector(answers).system().clone();
     for drawn in [[true, false], [false, true]] {
-        let report = query.run_systems(&system(true), &mut |turn, adapt| {
+        let report = query.run_drawn(Some(&system(true)), &mut |turn, adapt| {
             let mut query = query.clone();
             adapt(&mut query);
-            Some(query.run(&system(*drawn.get(turn.system)?)))
+            let answers = drawn.get(turn.system).ok_or(search::Unsearched::Absent)?;
+            query.run(&system(*answers)).map_err(search::Unsearched::Error)
         });
         assert_eq!(report.map(|it| (it.conclusion, it.undecided.len())).unwrap(), (Conclusion::Undecided, 1));
     }

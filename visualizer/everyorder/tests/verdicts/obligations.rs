@@ -3,7 +3,7 @@
 use everyorder::linearizability::{Monitor, Specification};
 use everyorder::predicate::{clients_done, results_ok};
 use everyorder::search::{
-    Conclusion, ObligationKind, Omission, Query, Results, Search, Settings, Start, Status, Strategy,
+    Conclusion, ObligationKind, Omission, Prepared, Query, Results, Settings, Start, Status, Strategy,
 };
 use everyorder::testing::Healing;
 use everyorder::{
@@ -261,8 +261,8 @@ fn healing_is_only_ever_sampled() {
 struct Boaster;
 
 impl Start for Boaster {
-    fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
-        Verdict::Exhausted.into()
+    fn prepare(&self, _: &Settings) -> Result<Prepared<'_>, Box<Results>> {
+        Err(Box::new(Verdict::Exhausted.into()))
     }
 }
 

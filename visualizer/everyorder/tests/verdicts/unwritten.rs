@@ -60,7 +60,7 @@ impl Lab for HalfDone {
 
         let mut system = System::new();
         system.add(Address::server(1), Server { is_written: stop != "init" }).unwrap();
-        Ok(Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] })
+        Ok(Scenario { system, ..Scenario::default() })
     }
 }
 
