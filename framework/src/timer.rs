@@ -15,8 +15,7 @@ pub struct TimerLength {
     kind: Kind,
 }
 
-/// The exhaustive public enums have no variants for cancellations, actions and options, so these are encoded as timers there. The
-/// model decodes them into [`Input`](crate::model::Input) and [`Output`](crate::model::Output).
+/// Actions and options wait in a node's queue like timers, and a cancellation is set like one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Kind {
     Timer,

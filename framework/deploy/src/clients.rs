@@ -161,7 +161,7 @@ impl Clients {
             && let Some(place) = client.timers.overdue_lease(&client.local.timers, now)
         {
             let timer = client.timers.fire(&client.local.timers, place);
-            self.handle(name, Stimulus::Timer(&timer), now)?;
+            self.handle(name, Stimulus::from(&timer), now)?;
         }
         Ok(())
     }
@@ -176,7 +176,7 @@ impl Clients {
                 && at <= now
             {
                 let timer = client.timers.fire(&client.local.timers, place);
-                self.handle(name, Stimulus::Timer(&timer), now)?;
+                self.handle(name, Stimulus::from(&timer), now)?;
             }
         }
         Ok(())
@@ -194,7 +194,7 @@ impl Clients {
         let sent = handled.map_err(|error| fault(error.to_string(), client.local.node.as_ref()))?;
         if let Some(place) = client.timers.choose(self.seed, &client.local) {
             let option = client.timers.fire(&client.local.timers, place);
-            return self.handle(name, Stimulus::Timer(&option), began);
+            return self.handle(name, Stimulus::from(&option), began);
         }
         client.timers.update_since(self.seed, &client.local, began, now);
         if let Some(worker) = client.local.node.as_worker() {

@@ -404,7 +404,7 @@ impl Server {
             .position(|action| timer.is_action() && *action.value() == timer.timer);
         let place = action.map_or(place, |action| self.local.timers.timers().len() + action);
         let place = u32::try_from(place).expect("a node has fewer than four billion timers");
-        self.handle(Event::Fire { place }, Stimulus::Timer(&timer))
+        self.handle(Event::Fire { place }, Stimulus::from(&timer))
     }
 
     /// Runs a handler, and keeps its effects for [`commit`](Self::commit).
@@ -436,7 +436,7 @@ impl Server {
         // The event belongs to the record, which shows what led to this; its effects do not.
         self.save()?;
         let node_type = self.local.node.type_name();
-        Err(ServerError::Fault(HandlerFault::new(own, node_type, name(stimulus), problem)))
+        Err(ServerError::Fault(HandlerFault::new(own, node_type, stimulus.handler(), problem)))
     }
 
     /// Saves what happened since the last time. However often the node has persisted its state, it is encoded once.
@@ -490,17 +490,6 @@ impl Server {
             ready,
             unreachable: self.router.unreachable(),
         }
-    }
-}
-
-/// The name of the handler that a stimulus calls.
-fn name(stimulus: Stimulus<'_>) -> String {
-    match stimulus {
-        Stimulus::Init => "init".to_owned(),
-        Stimulus::Message { message, .. } => format!("on_message({})", message.kind()),
-        Stimulus::Timer(timer) if timer.is_choice() => format!("choose({})", timer.timer.kind()),
-        Stimulus::Timer(timer) => format!("on_timer({})", timer.timer.kind()),
-        Stimulus::Restart | Stimulus::Crash(_) => "recover".to_owned(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! One call of a handler, separate from the run that it belongs to.
 
 use framework::Address;
-use framework::model::{CrashPoint, CrashPoints, Input, Transition};
+use framework::model::{CrashPoint, CrashPoints, Stimulus, Transition};
 use framework::testing::guard::{self, Panic};
 use framework::testing::{EncodeError, Event, HandlerFault, Interrupted, Local, Sent};
 
@@ -63,7 +63,7 @@ impl Job {
     fn handle(&mut self) -> Result<Vec<Sent>, EncodeError> {
         let Self { address, event, local, points, .. } = self;
         let Some(happens) = event else {
-            return Ok(local.apply_lazily(*address, Transition::Handle(Input::Init), *points)?.sent);
+            return Ok(local.apply_lazily(*address, Transition::Handle(Stimulus::Init), *points)?.sent);
         };
         if let Some(persist) = self.crash_in_handler
             && matches!(happens, Event::Deliver(_) | Event::Fire { .. })

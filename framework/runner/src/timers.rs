@@ -1,7 +1,7 @@
 //! The timers and actions of one node that runs: when each is due, by the node's own clock. Also draws its choices.
 
 use framework::Address;
-use framework::model::Input;
+use framework::model::Stimulus;
 use framework::testing::{Local, Payload, PendingTimer, TimerQueue};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -141,7 +141,7 @@ impl Timers {
 
     /// As [`next`](Self::next), while the node's timers are stopped.
     pub(crate) fn next_unstoppable(&self, queue: &TimerQueue) -> Option<(u64, usize)> {
-        let place = queue.timers().iter().position(|timer| !Input::from(timer).is_stoppable())?;
+        let place = queue.timers().iter().position(|timer| !Stimulus::from(timer).is_stoppable())?;
         let reading = Some(self.deadlines.reading(place)).filter(|reading| *reading != NEVER)?;
         Some((self.clock.time_of(reading), place))
     }
@@ -156,8 +156,8 @@ impl Timers {
     pub fn fire(&mut self, queue: &TimerQueue, place: usize) -> PendingTimer {
         let entry = &queue.as_slice()[place];
         match entry.into() {
-            Input::Timer(_) => return self.deadlines.fire(queue, place),
-            Input::Action(action) => self.actions.retain(|planned| planned.action != *action),
+            Stimulus::Timer(_) => return self.deadlines.fire(queue, place),
+            Stimulus::Action(action) => self.actions.retain(|planned| planned.action != *action),
             _ => {}
         }
         entry.clone()

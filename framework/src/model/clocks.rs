@@ -13,7 +13,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use crate::model::timers::{PendingTimer, TimerQueue};
-use crate::model::transition::Input;
+use crate::model::transition::Stimulus;
 use crate::timer::TimerLength;
 
 const MILLION: u32 = 1_000_000;
@@ -134,9 +134,9 @@ impl TimerQueue {
     ///
     /// That is all of them, unless a lease expires. An expiry yields only to the leases that are certain to be due first: those that
     /// are older and no longer.
-    pub fn binding_leases(&self, input: Input<'_>) -> impl Iterator<Item = usize> {
+    pub fn binding_leases(&self, input: Stimulus<'_>) -> impl Iterator<Item = usize> {
         let expiring = match input {
-            Input::Timer(pending) if pending.length.is_lease() => Some(pending),
+            Stimulus::Timer(pending) if pending.length.is_lease() => Some(pending),
             _ => None,
         };
         let older = self.timed().take_while(move |pending| Some(*pending) != expiring).enumerate();

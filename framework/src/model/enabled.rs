@@ -5,7 +5,7 @@ use std::iter;
 use crate::model::links::Links;
 use crate::model::local::{Local, Refusal, within_budget};
 use crate::model::timers::PendingTimer;
-use crate::model::transition::{Input, Transition};
+use crate::model::transition::{Stimulus, Transition};
 
 /// The facts outside its node on which one event depends.
 ///
@@ -80,13 +80,12 @@ pub fn enabled<'a>(
         Transition::Handle(input) => handles(local, input, environment)?,
         Transition::Crash => crashes(local, environment)?,
         Transition::CrashIn { input, .. } => {
-            let replaces_init = input == Input::Restart && local.up && environment.is_starting();
+            let replaces_init = input == Stimulus::Restart && local.up && environment.is_starting();
             if !replaces_init {
                 handles(local, input, environment)?;
             }
             require(environment.has_crash_left(), Refusal::NoFaultLeft)?;
         }
-        Transition::Stutter => return Err(Refusal::NoHandler),
     }
     require(environment.is_timely(), Refusal::Untimely)
 }
@@ -94,23 +93,23 @@ pub fn enabled<'a>(
 #[inline]
 fn handles<'a>(
     local: &'a Local,
-    input: Input<'_>,
+    input: Stimulus<'_>,
     environment: &impl Environment,
 ) -> Result<(), Refusal<'a>> {
     local.admits(input)?;
     require(!input.is_stoppable() || environment.timers_run(), Refusal::TimersOff)?;
     match input {
-        Input::Message { .. } => {
+        Stimulus::Message { .. } => {
             require(environment.is_in_flight(), Refusal::NotSent)?;
             require(environment.is_connected(), Refusal::Disconnected)?;
             require(!environment.is_queued(), Refusal::OutOfOrder)
         }
-        Input::Action(value) => {
+        Stimulus::Action(value) => {
             let action = PendingTimer::action(value.clone());
             require(within_budget(&action, environment.locals()), Refusal::OverBudget)
         }
-        Input::Restart => require(environment.has_restart_left(), Refusal::NoFaultLeft),
-        Input::Init | Input::Timer(_) | Input::Choice(_) => Ok(()),
+        Stimulus::Restart => require(environment.has_restart_left(), Refusal::NoFaultLeft),
+        Stimulus::Init | Stimulus::Timer(_) | Stimulus::Choice(_) => Ok(()),
     }
 }
 
@@ -124,7 +123,7 @@ fn require(holds: bool, refusal: Refusal<'static>) -> Result<(), Refusal<'static
     if holds { Ok(()) } else { Err(refusal) }
 }
 
-impl Input<'_> {
+impl Stimulus<'_> {
     /// Whether switching a node's timers off disables this input. A handler that has begun still ends, and a client still
     /// [invokes](PendingTimer::is_invocation) its commands.
     #[inline]

@@ -5,7 +5,7 @@ use std::fmt;
 use crate::address::Address;
 use crate::model::crash::CrashPoint;
 use crate::model::timers::PendingTimer;
-use crate::model::transition::{During, Input, Stimulus, Transition};
+use crate::model::transition::{Stimulus, Transition};
 use crate::payload::Payload;
 
 /// A message that was sent, with its sender and its receiver.
@@ -75,39 +75,25 @@ impl Event {
 
     /// The event as its node sees it, for [`Local::apply`](super::Local::apply).
     pub fn transition(&self) -> Transition<'_> {
-        let Self::Crash { during: Some(Interrupted { event, before }), .. } = self else {
-            return self.plain_stimulus().into();
-        };
-        match event.transition() {
-            Transition::Handle(input) => Transition::CrashIn { input, before: *before },
-            Transition::Crash | Transition::CrashIn { .. } | Transition::Stutter => Transition::Stutter,
-        }
-    }
-
-    /// Calls `handle` with the event as its node sees it, for [`Local::handle`](crate::testing::Local::handle).
-    pub fn with_stimulus<R>(&self, handle: impl FnOnce(Stimulus<'_>) -> R) -> R {
         match self {
-            Self::Crash { during: Some(interrupted), .. } => {
-                let stimulus = interrupted.event.plain_stimulus();
-                handle(Stimulus::Crash(Some(During { stimulus: &stimulus, before: interrupted.before })))
+            Self::Deliver(Envelope { from, message, .. }) => {
+                Stimulus::Message { from: *from, message }.into()
             }
-            event => handle(event.plain_stimulus()),
-        }
-    }
-
-    fn plain_stimulus(&self) -> Stimulus<'_> {
-        match self {
-            Self::Deliver(envelope) => Stimulus::Message { from: envelope.from, message: &envelope.message },
-            Self::Fire { timer, .. } => Stimulus::Timer(timer),
-            Self::Crash { .. } => Stimulus::Crash(None),
-            Self::Restart { .. } => Stimulus::Restart,
+            Self::Fire { timer, .. } => Stimulus::from(timer).into(),
+            Self::Restart { .. } => Stimulus::Restart.into(),
+            Self::Crash { during: None, .. } => Transition::Crash,
+            Self::Crash { during: Some(Interrupted { event, before }), .. } => match event.transition() {
+                Transition::Handle(input) => Transition::CrashIn { input, before: *before },
+                // No handler is left to interrupt.
+                crash => crash,
+            },
         }
     }
 
     /// The event's handler and its input, without fields: `on_message(RequestVote)`; `crash` for a crash between
     /// handlers.
     pub fn handler(&self) -> String {
-        self.transition().input().map_or_else(|| "crash".to_owned(), Input::handler)
+        self.transition().input().map_or_else(|| "crash".to_owned(), Stimulus::handler)
     }
 }
 
@@ -116,8 +102,8 @@ impl fmt::Display for Event {
         match self {
             Self::Deliver(e) => write!(f, "{} receives {:?} from {}", e.to, e.message, e.from),
             Self::Fire { node, timer } => match timer.into() {
-                Input::Action(action) => write!(f, "{node} performs {action:?}"),
-                Input::Choice(option) => write!(f, "{node} chooses {option:?}"),
+                Stimulus::Action(action) => write!(f, "{node} performs {action:?}"),
+                Stimulus::Choice(option) => write!(f, "{node} chooses {option:?}"),
                 _ => write!(f, "{node}'s timer {:?} fires", timer.timer),
             },
             Self::Crash { node, during: None } => write!(f, "{node} crashes"),

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::context::Durable;
 use crate::encoding::EncodeError;
-use crate::model::any_node::{AnyNode, Effects};
+use crate::model::any_node::{AnyEffect, AnyNode, Effects};
 use crate::model::crash::{CrashPoint, CrashPoints};
 use crate::model::timers::{PendingTimer, TimerQueue};
-use crate::model::transition::{Input, Output, Stimulus, Transition};
+use crate::model::transition::{Stimulus, Transition};
 use crate::payload::Payload;
 use offers::Choosing;
 pub use offers::within_budget;
@@ -175,16 +175,16 @@ impl Local {
     /// # Errors
     ///
     /// With the reason why it does not.
-    pub fn admits(&self, input: Input<'_>) -> Result<(), Refusal<'_>> {
-        let place = || self.timers.as_slice().iter().position(|entry| Input::from(entry) == input);
+    pub fn admits(&self, input: Stimulus<'_>) -> Result<(), Refusal<'_>> {
+        let place = || self.timers.as_slice().iter().position(|entry| Stimulus::from(entry) == input);
         match input {
-            Input::Restart if self.up => Err(Refusal::Up),
-            Input::Restart => Ok(()),
+            Stimulus::Restart if self.up => Err(Refusal::Up),
+            Stimulus::Restart => Ok(()),
             _ if !self.up => Err(Refusal::Down),
-            Input::Init | Input::Message { .. } if self.is_choosing() => Err(Refusal::Choosing),
-            Input::Init | Input::Message { .. } => Ok(()),
-            Input::Action(_) | Input::Choice(_) => place().map(drop).ok_or(Refusal::NotPending),
-            Input::Timer(_) => match place() {
+            Stimulus::Init | Stimulus::Message { .. } if self.is_choosing() => Err(Refusal::Choosing),
+            Stimulus::Init | Stimulus::Message { .. } => Ok(()),
+            Stimulus::Action(_) | Stimulus::Choice(_) => place().map(drop).ok_or(Refusal::NotPending),
+            Stimulus::Timer(_) => match place() {
                 None => Err(Refusal::NotPending),
                 Some(_) if self.is_choosing() => Err(Refusal::Choosing),
                 Some(place) => {
@@ -247,10 +247,10 @@ impl Local {
         match transition {
             Transition::Handle(input) => self.run_until(address, input, points, None),
             Transition::Crash if self.up => self.crash().map(|()| Applied::default()),
-            Transition::Crash | Transition::Stutter => Ok(Applied::default()),
+            Transition::Crash => Ok(Applied::default()),
             Transition::CrashIn { input, before } => {
                 let (mut handled, input) = match input {
-                    Input::Init | Input::Restart if self.up => (self.unstarted(), Input::Init),
+                    Stimulus::Init | Stimulus::Restart if self.up => (self.unstarted(), Stimulus::Init),
                     _ => (self.clone(), input),
                 };
                 let applied = handled.run_until(address, input, points, Some(before))?;
@@ -298,7 +298,7 @@ impl Local {
     fn run_until(
         &mut self,
         address: Address,
-        input: Input<'_>,
+        input: Stimulus<'_>,
         points: CrashPoints,
         stop: Option<CrashPoint>,
     ) -> Result<Applied, EncodeError> {
@@ -317,8 +317,8 @@ impl Local {
         };
 
         for effect in effects {
-            match effect.into() {
-                Output::Send(to, mut message) => {
+            match effect {
+                AnyEffect::Send { to, mut message } => {
                     if crashes_at(CrashPoint::Send(applied.sent.len()), &mut applied) {
                         return Ok(applied);
                     }
@@ -328,16 +328,16 @@ impl Local {
                     }
                     applied.sent.push((to, message));
                 }
-                Output::SetTimer(timer) => self.timers.set(timer),
-                Output::CancelTimer(value) => {
-                    self.cancel_timer(&value, &mut old_timers);
-                    applied.cancelled.push(value);
+                AnyEffect::SetTimer { timer, length } if length.is_cancel() => {
+                    self.cancel_timer(&timer, &mut old_timers);
+                    applied.cancelled.push(timer);
                 }
-                Output::Persist(durable) => {
+                AnyEffect::SetTimer { timer, length } => self.timers.set(PendingTimer { timer, length }),
+                AnyEffect::Persist(durable) => {
                     durable.encoded()?;
                     let changes = !self.has_saved(&durable)?;
                     // No state precedes `init`, so no crash before it can stand in for one before its first write.
-                    let has_begun = has_saved || !applied.sent.is_empty() || input == Input::Init;
+                    let has_begun = has_saved || !applied.sent.is_empty() || input == Stimulus::Init;
                     let is_point = points == CrashPoints::All || changes && has_begun;
                     if is_point && crashes_at(CrashPoint::Persist(persists), &mut applied) {
                         return Ok(applied);
@@ -364,13 +364,17 @@ impl Local {
         Ok(self.durable.as_ref().is_some_and(|saved| saved.undecodable().is_none() || saved == state))
     }
 
-    /// As [`apply`](Self::apply); returns the messages that the node sent, in order.
+    /// As [`apply`](Self::apply), also for a [`Stimulus`]; returns the messages that the node sent, in order.
     ///
     /// # Errors
     ///
     /// As [`apply`](Self::apply).
-    pub fn handle(&mut self, address: Address, stimulus: Stimulus<'_>) -> Result<Vec<Sent>, EncodeError> {
-        self.apply(address, stimulus.into()).map(|applied| applied.sent)
+    pub fn handle<'a>(
+        &mut self,
+        address: Address,
+        step: impl Into<Transition<'a>>,
+    ) -> Result<Vec<Sent>, EncodeError> {
+        self.apply(address, step.into()).map(|applied| applied.sent)
     }
 
     /// As [`handle`](Self::handle), for a deployment: the state that the node persists is neither encoded nor compared with
@@ -386,15 +390,15 @@ impl Local {
     /// # Panics
     ///
     /// Panics when the handler does.
-    pub fn handle_unsaved(
+    pub fn handle_unsaved<'a>(
         &mut self,
         address: Address,
-        stimulus: Stimulus<'_>,
+        step: impl Into<Transition<'a>>,
     ) -> Result<Unsaved, EncodeError> {
-        let Transition::Handle(input) = stimulus.into() else {
-            return Ok(Unsaved { sent: self.handle(address, stimulus)?, persisted: None });
-        };
-        Ok(self.run_unsaved(address, input)?.0)
+        match step.into() {
+            Transition::Handle(input) => Ok(self.run_unsaved(address, input)?.0),
+            crash => Ok(Unsaved { sent: self.handle(address, crash)?, persisted: None }),
+        }
     }
 
     /// Runs a handler as [`apply`](Self::apply) does, but neither encodes, compares nor decodes what it persists and sends. This is the
@@ -403,7 +407,7 @@ impl Local {
     /// # Errors
     ///
     /// As [`handle_unsaved`](Self::handle_unsaved).
-    pub fn apply_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<Unsaved, EncodeError> {
+    pub fn apply_unsaved(&mut self, address: Address, input: Stimulus<'_>) -> Result<Unsaved, EncodeError> {
         let (unsaved, old_timers) = self.run_unsaved(address, input)?;
         self.timers.order_from(old_timers);
         Ok(unsaved)
@@ -411,26 +415,35 @@ impl Local {
 
     /// Returns the timers that a handler sets, in the order of its statements, including those that it cancels again.
     #[doc(hidden)]
-    pub fn timers_set(&self, address: Address, stimulus: Stimulus<'_>) -> Vec<Payload> {
-        let Transition::Handle(input) = stimulus.into() else { return Vec::new() };
+    pub fn timers_set(&self, address: Address, transition: Transition<'_>) -> Vec<Payload> {
+        let Transition::Handle(input) = transition else { return Vec::new() };
         let effects = self.clone().run(address, input).unwrap_or_default();
-        let timer = |effect| if let Output::SetTimer(pending) = effect { Some(pending.timer) } else { None };
-        effects.into_iter().map(Output::from).filter_map(timer).collect()
+        let timer = |effect| match effect {
+            AnyEffect::SetTimer { timer, length } if !length.is_cancel() => Some(timer),
+            _ => None,
+        };
+        effects.into_iter().filter_map(timer).collect()
     }
 
     /// Also returns the number of pending timers that are older than the handler.
-    fn run_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<(Unsaved, usize), EncodeError> {
+    fn run_unsaved(
+        &mut self,
+        address: Address,
+        input: Stimulus<'_>,
+    ) -> Result<(Unsaved, usize), EncodeError> {
         self.cancelled.clear();
         self.ended = 0;
         let effects = self.run(address, input)?;
         let (mut unsaved, mut old_timers) =
             (Unsaved { sent: Vec::new(), persisted: None }, self.timers.timers().len());
         for effect in effects {
-            match effect.into() {
-                Output::Send(to, message) => unsaved.sent.push((to, message)),
-                Output::SetTimer(timer) => self.timers.set(timer),
-                Output::CancelTimer(value) => self.cancel_timer(&value, &mut old_timers),
-                Output::Persist(durable) => {
+            match effect {
+                AnyEffect::Send { to, message } => unsaved.sent.push((to, message)),
+                AnyEffect::SetTimer { timer, length } if length.is_cancel() => {
+                    self.cancel_timer(&timer, &mut old_timers)
+                }
+                AnyEffect::SetTimer { timer, length } => self.timers.set(PendingTimer { timer, length }),
+                AnyEffect::Persist(durable) => {
                     unsaved.persisted.get_or_insert(unsaved.sent.len());
                     self.durable = Some(durable);
                 }
@@ -454,8 +467,8 @@ impl Local {
     }
 
     /// Runs the handler of an input, unless the node ignores it. The effects that it returns are not in force yet.
-    fn run(&mut self, address: Address, input: Input<'_>) -> Effects {
-        if self.up == matches!(input, Input::Restart) {
+    fn run(&mut self, address: Address, input: Stimulus<'_>) -> Effects {
+        if self.up == matches!(input, Stimulus::Restart) {
             Ok(Vec::new())
         } else if self.actions().is_empty() && !self.node.may_choose() {
             self.call(address, input)
@@ -464,15 +477,15 @@ impl Local {
         }
     }
 
-    fn call(&mut self, address: Address, input: Input<'_>) -> Effects {
+    fn call(&mut self, address: Address, input: Stimulus<'_>) -> Effects {
         match input {
-            Input::Init => self.node.init(address),
-            Input::Restart => {
+            Stimulus::Init => self.node.init(address),
+            Stimulus::Restart => {
                 self.up = true;
                 self.node.recover(address, self.durable.clone())
             }
-            Input::Message { from, message } => self.node.on_message(address, from, message),
-            Input::Timer(pending) => {
+            Stimulus::Message { from, message } => self.node.on_message(address, from, message),
+            Stimulus::Timer(pending) => {
                 let effects = self.node.on_timer(address, &pending.timer)?;
                 if pending.length.timed().is_some()
                     && let Some(place) = self.timers.timers().iter().position(|other| other == pending)
@@ -482,9 +495,9 @@ impl Local {
                 self.timers.remove(pending);
                 Ok(effects)
             }
-            Input::Action(value) => self.node.on_timer(address, value),
+            Stimulus::Action(value) => self.node.on_timer(address, value),
             // An option has no handler of its own: it resumes that of the open choice.
-            Input::Choice(_) => Ok(Vec::new()),
+            Stimulus::Choice(_) => Ok(Vec::new()),
         }
     }
 
@@ -559,7 +572,7 @@ mod tests {
             local.handle(own, Stimulus::Message { from: client, message: &message }).unwrap();
             check(&local);
         }
-        local.handle(own, Stimulus::Crash(None)).unwrap();
+        local.handle(own, Transition::Crash).unwrap();
         check(&local);
     }
 

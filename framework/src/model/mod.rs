@@ -43,4 +43,4 @@ pub use local::{Applied, Local, Refusal, Sent, Unsaved, within_budget};
 pub use outbox::{Outbox, dedup};
 pub use system::{System, SystemError};
 pub use timers::{PendingTimer, TimerQueue, blockers};
-pub use transition::{During, Input, Output, Stimulus, Transition};
+pub use transition::{Stimulus, Transition};

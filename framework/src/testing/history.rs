@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::encoding::{decode, encode};
 use crate::linearizability::monitor::Monitor;
-use crate::model::{AnyNode, Event, Input, Local, Stimulus, Transition};
+use crate::model::{AnyNode, Event, Local, Stimulus, Transition};
 use crate::node::Data;
 use crate::order;
 use crate::testing::asked::{Asked, Question, Type};
@@ -107,7 +107,7 @@ impl<'a> Observed<'a> {
     /// The node before, if it is an `N` and was up.
     pub fn before<N: Any>(&self) -> Option<&'a N> {
         self.asked.note(Question::Node(Type::of::<N>()));
-        let is_starting = self.input() == Some(Input::Restart)
+        let is_starting = self.input() == Some(Stimulus::Restart)
             || matches!(self.before.suspended(), Some(Stimulus::Init | Stimulus::Restart));
         self.before.node.of_type().filter(|_| self.before.up && !is_starting)
     }
@@ -121,7 +121,7 @@ impl<'a> Observed<'a> {
     /// The sender and the message, if a message arrived.
     pub fn received<M: Data>(&self) -> Option<(Address, &'a M)> {
         self.asked.note(Question::Message(Type::of::<M>()));
-        let Input::Message { from, message } = self.input()? else { return None };
+        let Stimulus::Message { from, message } = self.input()? else { return None };
         Some((from, message.get()?))
     }
 
@@ -129,8 +129,8 @@ impl<'a> Observed<'a> {
     pub fn fired<T: Data>(&self) -> Option<&'a T> {
         self.asked.note(Question::Timer(Type::of::<T>()));
         match self.input()? {
-            Input::Timer(pending) => pending.timer.get(),
-            Input::Action(value) => value.get(),
+            Stimulus::Timer(pending) => pending.timer.get(),
+            Stimulus::Action(value) => value.get(),
             _ => None,
         }
     }
@@ -150,13 +150,13 @@ impl<'a> Observed<'a> {
     /// Whether the node restarted.
     pub fn restarted(&self) -> bool {
         // A crash in `init` is encoded as an interrupted restart of a node that is up.
-        let is_init = self.before.up && self.event.transition().input() == Some(Input::Restart);
-        self.input() == Some(Input::Restart) && !is_init
+        let is_init = self.before.up && self.event.transition().input() == Some(Stimulus::Restart);
+        self.input() == Some(Stimulus::Restart) && !is_init
     }
 
-    fn input(&self) -> Option<Input<'a>> {
+    fn input(&self) -> Option<Stimulus<'a>> {
         match self.event.transition().input()? {
-            Input::Choice(_) => Transition::from(self.before.suspended()?).input(),
+            Stimulus::Choice(_) => Transition::from(self.before.suspended()?).input(),
             input => Some(input),
         }
     }

@@ -123,7 +123,7 @@ impl SharedNodes {
             Action::Deliver(Message { to, from, payload }) => {
                 (*to, Stimulus::Message { from: self.addresses[usize::from(*from)], message: payload })
             }
-            Action::Fire(number, timer) => (*number, Stimulus::Timer(timer)),
+            Action::Fire(number, timer) => (*number, Stimulus::from(timer)),
         };
         let i = usize::from(number);
         let before = &world.nodes[i];

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use framework::model::Transition;
 use framework::testing::{
     AnyNode, Envelope, Event, Local, PendingTimer, Predicate, Source, Stimulus, System, View, predicate,
 };
@@ -22,18 +23,18 @@ impl World {
         let nodes = system.nodes().map(|(address, node)| (address, Local::new(node.boxed()))).collect();
         let mut world = Self { nodes, network: BTreeSet::new() };
         for (address, _) in system.nodes() {
-            world.happen(address, Stimulus::Init);
+            world.happen(address, Stimulus::Init.into());
         }
         world
     }
 
-    fn happen(&mut self, at: Address, stimulus: Stimulus<'_>) {
+    fn happen(&mut self, at: Address, transition: Transition<'_>) {
         let (_, local) = self
             .nodes
             .iter_mut()
             .find(|(address, _)| *address == at)
             .expect("events are at nodes of the system");
-        for (to, message) in local.handle(at, stimulus).expect("messages have bytes") {
+        for (to, message) in local.handle(at, transition).expect("messages have bytes") {
             self.network.insert(Envelope { from: at, to, message });
         }
     }
@@ -48,7 +49,7 @@ impl World {
 
     fn after(&self, event: &Event) -> Self {
         let mut next = self.clone();
-        event.with_stimulus(|stimulus| next.happen(event.node(), stimulus));
+        next.happen(event.node(), event.transition());
         next
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ahash::{AHashMap, AHashSet};
 use fixedbitset::FixedBitSet;
-use framework::model::{CrashPoint, CrashPoints, Input, Transition};
+use framework::model::{CrashPoint, CrashPoints, Stimulus, Transition};
 use framework::testing::{Envelope, Event, Interrupted, Links, Parts, View, guard, ignored_fields};
 use search::{State, TrialEffect as Effect, TrialSubject as Subject};
 
@@ -133,9 +133,9 @@ impl<'a> Table<'a> {
             };
             guard::catch(init).ok()?.ok()
         };
-        let first = Transition::CrashIn { input: Input::Init, before: CrashPoint::Persist(0) };
+        let first = Transition::CrashIn { input: Stimulus::Init, before: CrashPoint::Persist(0) };
 
-        match self.may_crash(node).then(|| apply(Transition::Handle(Input::Init)))? {
+        match self.may_crash(node).then(|| apply(Transition::Handle(Stimulus::Init)))? {
             Some(init) if init.crash_points == 0 => None,
             Some(init) if init.crash_points == 1 && apply(first).is_some_and(|it| it.sent.is_empty()) => {
                 Some(InitCrash::BeforeAnyEffect)

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use framework::model::Input;
+use framework::model::Stimulus;
 use framework::sorted::SortedSet;
 use framework::testing::{Delivery, Event, Outcome, Predicate, View};
 use serde::{Deserialize, Serialize};
@@ -93,7 +93,7 @@ pub(crate) fn is_stuck(state: &State, events: &[Event], settings: &Settings) -> 
     if may_end(ends, &state.view()) != Ok(false) {
         return false;
     }
-    let starts = events.iter().filter(|event| event.transition().input() == Some(Input::Restart)).count();
+    let starts = events.iter().filter(|event| event.transition().input() == Some(Stimulus::Restart)).count();
     let interrupted_inits =
         (state.interrupted_inits as usize + events.len()).saturating_sub(state.depth() as usize);
     let restarts = starts.saturating_sub(interrupted_inits);
@@ -162,7 +162,8 @@ fn leads_back(
         Ok(next) => {
             let mut options = next.events(delivery);
             options.retain(|option| {
-                option.node() == event.node() && matches!(option.transition().input(), Some(Input::Choice(_)))
+                option.node() == event.node()
+                    && matches!(option.transition().input(), Some(Stimulus::Choice(_)))
             });
             if options.is_empty() {
                 return is_origin(&next);

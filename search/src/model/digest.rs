@@ -4,8 +4,7 @@
 use std::fmt;
 
 use framework::Address;
-use framework::model::CrashPoint;
-use framework::testing::Stimulus;
+use framework::model::{CrashPoint, Stimulus, Transition};
 use supervisor::Activity;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -20,18 +19,22 @@ pub(crate) fn of_local(address: Address, local_bytes: &[u8]) -> u64 {
 }
 
 /// Identifies a handler's whole input.
-pub(crate) fn of_input(local: u64, stimulus: Stimulus<'_>) -> u64 {
-    match stimulus {
-        Stimulus::Init => xxh3_64_with_seed(b"init", local),
-        Stimulus::Restart => xxh3_64_with_seed(b"restart", local),
-        Stimulus::Crash(None) => xxh3_64_with_seed(b"crash", local),
-        Stimulus::Crash(Some(during)) => {
-            let point = match during.before {
+pub(crate) fn of_input(local: u64, transition: Transition<'_>) -> u64 {
+    let stimulus = match transition {
+        Transition::Handle(stimulus) => stimulus,
+        Transition::Crash => return xxh3_64_with_seed(b"crash", local),
+        Transition::CrashIn { input, before } => {
+            let point = match before {
                 CrashPoint::Persist(number) => number,
                 CrashPoint::Send(number) => !number,
             };
-            xxh3_64_with_seed(&point.to_le_bytes(), of_input(local, *during.stimulus))
+            return xxh3_64_with_seed(&point.to_le_bytes(), of_input(local, input.into()));
         }
+    };
+
+    match stimulus {
+        Stimulus::Init => xxh3_64_with_seed(b"init", local),
+        Stimulus::Restart => xxh3_64_with_seed(b"restart", local),
         Stimulus::Message { from, message } => {
             let from = xxh3_64_with_seed(from.to_string().as_bytes(), 1);
             xxh3_64_with_seed(message.bytes(), local ^ from)
@@ -42,6 +45,8 @@ pub(crate) fn of_input(local: u64, stimulus: Stimulus<'_>) -> u64 {
             lengths[16..].copy_from_slice(&timer.length.at_most().as_nanos().to_le_bytes());
             xxh3_64_with_seed(timer.timer.bytes(), local ^ xxh3_64_with_seed(&lengths, 2))
         }
+        Stimulus::Action(value) => xxh3_64_with_seed(value.bytes(), xxh3_64_with_seed(b"action", local)),
+        Stimulus::Choice(value) => xxh3_64_with_seed(value.bytes(), xxh3_64_with_seed(b"option", local)),
     }
 }
 
@@ -50,14 +55,14 @@ pub(crate) fn of_input(local: u64, stimulus: Stimulus<'_>) -> u64 {
 pub(crate) struct HandlerName(&'static str, &'static str);
 
 impl HandlerName {
-    pub(crate) fn of(stimulus: Stimulus<'_>) -> Self {
-        match stimulus {
-            Stimulus::Init => Self("init", ""),
-            Stimulus::Restart => Self("recover", ""),
-            Stimulus::Crash(None) => Self("crash", ""),
-            Stimulus::Crash(Some(during)) => Self::of(*during.stimulus),
-            Stimulus::Message { message, .. } => Self("on_message", message.type_name()),
-            Stimulus::Timer(timer) => Self("on_timer", timer.timer.type_name()),
+    pub(crate) fn of(transition: Transition<'_>) -> Self {
+        match transition.input() {
+            None => Self("crash", ""),
+            Some(Stimulus::Init) => Self("init", ""),
+            Some(Stimulus::Restart) => Self("recover", ""),
+            Some(Stimulus::Message { message, .. }) => Self("on_message", message.type_name()),
+            Some(Stimulus::Timer(timer)) => Self("on_timer", timer.timer.type_name()),
+            Some(Stimulus::Action(value) | Stimulus::Choice(value)) => Self("on_timer", value.type_name()),
         }
     }
 }

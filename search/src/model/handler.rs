@@ -137,8 +137,8 @@ impl Subject {
         let digest =
             if supervision.journal.is_some() { digest::of_local(self.address, &self.bytes) } else { 0 };
         let named = |i: usize| {
-            events[i]
-                .with_stimulus(|stimulus| (HandlerName::of(stimulus), digest::of_input(digest, stimulus)))
+            let transition = events[i].transition();
+            (HandlerName::of(transition), digest::of_input(digest, transition))
         };
         let noted = supervision.journal.as_ref().filter(|_| !events.is_empty()).map(|journal| {
             let (text, digest) = named(0);

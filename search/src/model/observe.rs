@@ -10,7 +10,7 @@ use std::borrow::Cow;
 
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
-use framework::model::{Applied, CrashPoints, Input, Transition};
+use framework::model::{Applied, CrashPoints, Stimulus, Transition};
 use framework::order;
 use framework::testing::{
     AnyHistory, AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard,
@@ -200,7 +200,7 @@ fn is_timed_invocation(before: &Local, after: &Local) -> bool {
 }
 
 fn is_begun_by(held: &Held, event: &Event) -> bool {
-    let Some(Input::Message { from, message }) = event.transition().input() else { return false };
+    let Some(Stimulus::Message { from, message }) = event.transition().input() else { return false };
     from == held.client
         && held.messages.as_ref().is_none_or(|shapes| shapes.contains(&shape(&message.value())))
 }

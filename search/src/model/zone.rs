@@ -13,7 +13,7 @@
 
 use std::sync::Arc;
 
-use framework::model::{Input, Local, Transition};
+use framework::model::{Local, Stimulus};
 use framework::{Drift, TimerLength};
 
 /// The greatest number of pending leases and waits of a node. A zone grows with their square.
@@ -48,14 +48,14 @@ pub(crate) struct Guard {
 
 impl Guard {
     /// `input` is `None` for a crash between handlers.
-    pub(crate) fn of(local: &Local, input: Option<Input<'_>>) -> Self {
+    pub(crate) fn of(local: &Local, input: Option<Stimulus<'_>>) -> Self {
         match input {
-            None | Some(Input::Init | Input::Restart) => Self::default(),
-            Some(Input::Choice(_)) => Self { leases: held(local), wait: None },
+            None | Some(Stimulus::Init | Stimulus::Restart) => Self::default(),
+            Some(Stimulus::Choice(_)) => Self { leases: held(local), wait: None },
             Some(input) => Self {
                 leases: local.timers.binding_leases(input).fold(0, |set, place| set | 1 << place),
                 wait: match input {
-                    Input::Timer(wait) if wait.length.is_wait() => {
+                    Stimulus::Timer(wait) if wait.length.is_wait() => {
                         local.timers.timed().position(|it| it == wait)
                     }
                     _ => None,
@@ -72,7 +72,7 @@ impl Guard {
 
 /// Returns the leases that bind a handler which waits for a choice. A handler takes no time, so they must last until it ends.
 fn held(local: &Local) -> u64 {
-    local.suspended().map_or(0, |stimulus| Guard::of(local, Transition::from(stimulus).input()).leases)
+    local.suspended().map_or(0, |stimulus| Guard::of(local, Some(stimulus)).leases)
 }
 
 /// All that a zone needs to know of a step.

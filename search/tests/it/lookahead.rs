@@ -82,7 +82,7 @@ fn healing_connects_a_majority_of_each_group_and_all_other_servers() {
         true
     });
     let guidance = Guidance::default().with_groups(groups).with_healing(healing);
-    search(7, &Settings::default().max_states(3_000), &guidance, 0);
+    let _report = search(7, &Settings::default().max_states(3_000), &guidance, 0);
     assert_eq!(*seen.lock().unwrap(), [(2, 2, 1), (2, 3, 1), (3, 2, 1), (3, 3, 1)].into());
 }
 

@@ -444,8 +444,7 @@ impl<'a> Replay<'a> {
         let (crash, restart) = (Event::Crash { node, during }, Event::Restart { node });
         let mut crashed = before.clone();
         let handle = |local: &mut Local, event: &Event| {
-            let handled =
-                guard::catch(|| event.with_stimulus(|stimulus| local.handle(event.node(), stimulus)));
+            let handled = guard::catch(|| local.handle(event.node(), event.transition()));
             handled.ok().and_then(Result::ok).unwrap_or_default()
         };
         let sent = handle(&mut crashed, &crash);

@@ -129,7 +129,5 @@ fn message(event: &Event) -> Option<&Envelope> {
 
 /// Lets an event happen once more; it did before, so a failure has been reported.
 fn repeat((address, local): &mut (Address, Local), event: &Event) {
-    let _reported = framework::testing::guard::catch(|| {
-        event.with_stimulus(|stimulus| local.handle_unsaved(*address, stimulus))
-    });
+    let _reported = framework::testing::guard::catch(|| local.handle_unsaved(*address, event.transition()));
 }

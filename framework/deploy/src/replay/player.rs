@@ -155,9 +155,7 @@ impl Player {
 
     /// Handles an event.
     pub(super) fn handle(&mut self, event: &Event) -> Result<Unsaved, Problem> {
-        let handler = |local: &mut Local, address| {
-            event.with_stimulus(|stimulus| local.handle_unsaved(address, stimulus))
-        };
+        let handler = |local: &mut Local, address| local.handle_unsaved(address, event.transition());
         self.run(&event.handler(), handler)
     }
 

@@ -112,7 +112,7 @@ impl Cluster {
                         let queue = process.local.timers.as_slice();
                         let place = queue.iter().position(|other| other == timer).unwrap();
                         let event = Event::Fire { place: u32::try_from(place).unwrap() };
-                        handled.push((event, process.handle(Stimulus::Timer(timer))));
+                        handled.push((event, process.handle(Stimulus::from(timer))));
                     }
                 }
                 for _ in 0..most {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use framework::Address;
-use framework::model::Input;
+use framework::model::Stimulus;
 use framework::testing::guard;
 use framework::testing::{Envelope, Event, HandlerFault, Payload, PendingTimer};
 
@@ -180,7 +180,7 @@ impl World {
         let local = cell.local.as_ref().expect("no handler of this node is running");
         let timer = cell.timers.fire(&local.timers, place);
         tracing::trace!(at = ?Duration::from_nanos(self.now), node = %cell.address, ?timer, "timer_fired");
-        if let Input::Action(action) = Input::from(&timer)
+        if let Stimulus::Action(action) = Stimulus::from(&timer)
             && let Some(budget) = local.action(action).and_then(|action| action.shared_budget())
         {
             let spent = self.spent.entry(timer.timer.clone()).or_default();

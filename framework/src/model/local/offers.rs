@@ -14,7 +14,7 @@ use crate::model::action::Action;
 use crate::model::any_node::Effects;
 use crate::model::guard;
 use crate::model::timers::PendingTimer;
-use crate::model::transition::{Input, Stimulus};
+use crate::model::transition::Stimulus;
 use crate::model::with_actions::actions_of;
 use crate::order;
 use crate::payload::Payload;
@@ -31,7 +31,7 @@ pub(super) struct Choosing {
     picks: Vec<Payload>,
 }
 
-/// The [`Input`] of a handler that waits for a choice, owned.
+/// The [`Stimulus`] of a handler that waits for a choice, owned.
 #[derive(Clone)]
 enum Suspended {
     Init,
@@ -41,32 +41,23 @@ enum Suspended {
 }
 
 impl Suspended {
-    fn of(input: Input<'_>) -> Self {
+    fn of(input: Stimulus<'_>) -> Self {
         match input {
-            Input::Init => Self::Init,
-            Input::Restart => Self::Restart,
-            Input::Message { from, message } => Self::Message(from, message.clone()),
-            Input::Timer(timer) => Self::Timer(timer.clone()),
-            Input::Action(value) => Self::Timer(PendingTimer::action(value.clone())),
-            Input::Choice(_) => unreachable!("an option has no handler"),
+            Stimulus::Init => Self::Init,
+            Stimulus::Restart => Self::Restart,
+            Stimulus::Message { from, message } => Self::Message(from, message.clone()),
+            Stimulus::Timer(timer) => Self::Timer(timer.clone()),
+            Stimulus::Action(value) => Self::Timer(PendingTimer::action(value.clone())),
+            Stimulus::Choice(_) => unreachable!("an option has no handler"),
         }
     }
 
-    fn input(&self) -> Input<'_> {
-        match self {
-            Self::Init => Input::Init,
-            Self::Restart => Input::Restart,
-            Self::Message(from, message) => Input::Message { from: *from, message },
-            Self::Timer(entry) => entry.into(),
-        }
-    }
-
-    fn stimulus(&self) -> Stimulus<'_> {
+    fn input(&self) -> Stimulus<'_> {
         match self {
             Self::Init => Stimulus::Init,
             Self::Restart => Stimulus::Restart,
             Self::Message(from, message) => Stimulus::Message { from: *from, message },
-            Self::Timer(timer) => Stimulus::Timer(timer),
+            Self::Timer(entry) => entry.into(),
         }
     }
 }
@@ -74,7 +65,7 @@ impl Suspended {
 /// Whether a fireable entry respects the [budget](Action::budget) of the whole system, whose nodes are `locals`. True for anything
 /// but an action.
 pub fn within_budget<'a>(timer: &PendingTimer, locals: impl Iterator<Item = &'a Local>) -> bool {
-    let Input::Action(action) = timer.into() else { return true };
+    let Stimulus::Action(action) = timer.into() else { return true };
     let (mut budget, mut spent) = (None, 0);
     for local in locals {
         budget = budget.or_else(|| local.action(action)?.shared_budget());
@@ -92,7 +83,7 @@ impl Local {
     /// The event whose handler waits for a choice.
     #[inline]
     pub fn suspended(&self) -> Option<Stimulus<'_>> {
-        self.choosing.as_ref().map(|choosing| choosing.input.stimulus())
+        self.choosing.as_ref().map(|choosing| choosing.input.input())
     }
 
     /// All its actions, enabled or not, in the order in which they were added.
@@ -122,17 +113,17 @@ impl Local {
     }
 
     /// Runs a handler of a node that has actions or may choose.
-    pub(super) fn run_with_offers(&mut self, address: Address, input: Input<'_>) -> Effects {
+    pub(super) fn run_with_offers(&mut self, address: Address, input: Stimulus<'_>) -> Effects {
         match (input, &self.choosing) {
-            (Input::Action(_) | Input::Choice(_), _) if self.admits(input).is_err() => Ok(Vec::new()),
-            (Input::Choice(option), Some(choosing)) => {
+            (Stimulus::Action(_) | Stimulus::Choice(_), _) if self.admits(input).is_err() => Ok(Vec::new()),
+            (Stimulus::Choice(option), Some(choosing)) => {
                 let Choosing { input: suspended, mut picks, .. } = Choosing::clone(choosing);
                 picks.push(option.clone());
                 self.attempt(address, suspended.input(), picks)
             }
             (_, Some(_)) => Ok(Vec::new()),
             (_, None) => {
-                if let Input::Action(action) = input {
+                if let Stimulus::Action(action) = input {
                     self.spend(action);
                 }
                 self.attempt(address, input, Vec::new())
@@ -150,7 +141,7 @@ impl Local {
     }
 
     /// Runs a handler to its end, or rolls it back at the first choice after `picks`.
-    fn attempt(&mut self, address: Address, input: Input<'_>, picks: Vec<Payload>) -> Effects {
+    fn attempt(&mut self, address: Address, input: Stimulus<'_>, picks: Vec<Payload>) -> Effects {
         self.choosing = None;
         self.timers.clear_offers();
         let effects = if self.node.may_choose() {

@@ -14,7 +14,7 @@
 use std::rc::Rc;
 
 use ahash::{AHashMap, AHashSet};
-use framework::model::Input;
+use framework::model::Stimulus;
 use framework::sorted::SortedSet;
 use framework::testing::{Envelope, Event, PendingTimer};
 
@@ -230,7 +230,7 @@ impl Graph<'_> {
             }
         }
         timers.retain(|(node, timer)| {
-            space.delivery.may_fire(space.addresses[*node]) || !Input::from(timer).is_stoppable()
+            space.delivery.may_fire(space.addresses[*node]) || !Stimulus::from(timer).is_stoppable()
         });
         timers
     }

@@ -1,7 +1,7 @@
 //! Runs a handler once more for a trace, and observes its messages, its output, and the source locations of its effects.
 
 use framework::testing::{
-    Call, Calls, CrashPoint, Event, Local, NextCommand, Payload, Sent, Stimulus, collect_calls, guard,
+    Call, Calls, CrashPoint, Event, Local, NextCommand, Payload, Sent, collect_calls, guard,
 };
 use tracefile::file::{Site, SiteKind, Sites, relative_path};
 
@@ -18,9 +18,8 @@ pub(super) struct Observed {
 /// Runs the handler of an event on a copy of its node. `prints` says whether the output of the process is captured.
 pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     let mut local = before.clone();
-    let handle = |stimulus: Stimulus<'_>| local.handle(event.node(), stimulus);
-    let ((result, mut calls), log) =
-        handler_log::collect(prints, || collect_calls(|| guard::catch(|| event.with_stimulus(handle))));
+    let handle = || local.handle(event.node(), event.transition());
+    let ((result, mut calls), log) = handler_log::collect(prints, || collect_calls(|| guard::catch(handle)));
     if let Event::Crash { during: Some(interrupted), .. } = event {
         let end = match interrupted.before {
             CrashPoint::Persist(number) => {
@@ -37,8 +36,8 @@ pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     let mut timers = Vec::new();
     if sent.is_some() && calls.iter().any(|(call, _)| *call == Call::SetTimer) {
         // The queue lacks a timer that was reset twice, and has the others in the order of their lengths.
-        let again = |stimulus: Stimulus<'_>| before.timers_set(event.node(), stimulus);
-        let (set, _) = handler_log::collect(prints, || guard::catch(|| event.with_stimulus(again)));
+        let again = || before.timers_set(event.node(), event.transition());
+        let (set, _) = handler_log::collect(prints, || guard::catch(again));
         timers = set.unwrap_or_default();
     }
     let mut sites = sites(&calls, sent.as_deref(), &timers);

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::{CrashPoints, Input, Transition, guard};
+use framework::model::{CrashPoints, Stimulus, Transition, guard};
 use framework::testing::{Delivery, Event, Interrupted};
 
 use super::State;
@@ -60,7 +60,7 @@ impl State {
                     .ok()?
                     .ok()
             };
-            let points = apply(Transition::Handle(Input::Init)).map_or(0, |init| init.crash_points);
+            let points = apply(Transition::Handle(Stimulus::Init)).map_or(0, |init| init.crash_points);
             for before in (0..points).map(|number| settings.crash_points.point(number)) {
                 let during = Some(Interrupted { event: Box::new(Event::Restart { node }), before });
                 let crash = Event::Crash { node, during };

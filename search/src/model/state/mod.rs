@@ -17,10 +17,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use framework::Address;
-use framework::model::{CrashPoint, CrashPoints, Input, Outbox, Transition};
+use framework::model::{CrashPoint, CrashPoints, Outbox, Stimulus, Transition};
 use framework::testing::{
-    Delivery, EncodeError, Envelope, Event, HandlerFault, Links, Local, Locals, Payload, Stimulus, System,
-    View,
+    Delivery, EncodeError, Envelope, Event, HandlerFault, Links, Local, Locals, Payload, System, View,
 };
 use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
@@ -395,7 +394,7 @@ impl State {
                 state.locals.push(Arc::new(Local::new_down(node.boxed())));
             } else {
                 state.locals.push(Arc::new(Local::new(node.boxed())));
-                state.run(i, Transition::Handle(Input::Init))?;
+                state.run(i, Transition::Handle(Stimulus::Init))?;
             }
         }
         state.initial = Arc::new(state.locals.clone());
@@ -531,12 +530,12 @@ impl State {
         let mut next = Self { origin: None, ..self.clone() };
         next.consume(event);
         if self.locals[i].up
-            && matches!(event.transition(), Transition::CrashIn { input: Input::Restart, .. })
+            && matches!(event.transition(), Transition::CrashIn { input: Stimulus::Restart, .. })
         {
             next.unsend(i);
             next.interrupted_inits += 1;
         }
-        let _noted = event.with_stimulus(|stimulus| self.note_step(i, event, stimulus))?;
+        let _noted = self.note_step(i, event)?;
         let crashed = next.run(i, event.transition())?;
         if let Event::Crash { node, during: Some(interrupted) } = event
             && !crashed
@@ -581,12 +580,7 @@ impl State {
     }
 
     /// Notes the handler of a step at node `i`, unless it is known to end the process.
-    fn note_step(
-        &self,
-        i: usize,
-        event: &Event,
-        stimulus: Stimulus<'_>,
-    ) -> Result<Option<Noted<'static>>, StepError> {
+    fn note_step(&self, i: usize, event: &Event) -> Result<Option<Noted<'static>>, StepError> {
         let supervision = self.supervision;
         if supervision.is_off() {
             return Ok(None);
@@ -594,18 +588,18 @@ impl State {
         let (address, local) = (self.addresses[i], &self.locals[i]);
         // A node without canonical bytes is reported when the step is taken.
         let bytes = guard::catch(|| local.encode().unwrap_or_default()).unwrap_or_default();
-        let digest = digest::of_input(digest::of_local(address, &bytes), stimulus);
+        let digest = digest::of_input(digest::of_local(address, &bytes), event.transition());
         if let Some(fatal) = supervision.fate(digest) {
             return Err(fatal_step(fatal, address, local.node.type_name(), &event.handler()));
         }
-        Ok(supervision.note(Activity::Replay, &address, &HandlerName::of(stimulus), digest))
+        Ok(supervision.note(Activity::Replay, &address, &HandlerName::of(event.transition()), digest))
     }
 
     /// Runs a handler of node `i`, in place. Returns whether a crash interrupted it.
     fn run(&mut self, i: usize, transition: Transition<'_>) -> Result<bool, StepError> {
         let address = self.addresses[i];
         let fault = |local: &Local, problem: String| {
-            let handler = transition.input().map_or_else(|| "crash".to_owned(), Input::handler);
+            let handler = transition.input().map_or_else(|| "crash".to_owned(), Stimulus::handler);
             HandlerFault::new(address, local.node.type_name(), handler, problem)
         };
         let mut local = Local::clone(&self.locals[i]);

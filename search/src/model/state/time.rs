@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use framework::Drift;
-use framework::model::{Event, Input, Local};
+use framework::model::{Event, Local, Stimulus};
 
 use super::{State, StepError};
 use crate::model::zone::{self, Guard, Timing};
@@ -45,7 +45,7 @@ impl State {
     }
 
     /// Folds a step into the zone, before node `i` becomes `after`. Past the limit of a search, time rules nothing out any more.
-    pub(super) fn pass_time(&mut self, i: usize, input: Option<Input<'_>>, after: &Local) {
+    pub(super) fn pass_time(&mut self, i: usize, input: Option<Stimulus<'_>>, after: &Local) {
         let Some(zone) = self.zone.take().filter(|_| zone::refusal(true, after).is_none()) else { return };
         let timing = Timing::of(i, Guard::of(&self.locals[i], input), after.ended(), after);
         self.zone = Some(timing.map(|timing| Arc::new(zone.after(&timing))).unwrap_or(zone));

@@ -1,7 +1,7 @@
 //! Compares the bit masks of a state's events with [the model's rule](framework::model::enabled), if the search is
 //! [audited](crate::model::audit).
 
-use framework::model::{Input, Refusal};
+use framework::model::{Refusal, Stimulus};
 
 use super::{ComponentId, EventId, Space};
 use crate::model::faults::Used;
@@ -43,7 +43,7 @@ impl Space {
                 let is_step = steps.contains(&(node, id));
                 let agrees = match state.enabled(node, &event, &self.delivery, limits) {
                     // A crash in `init` leads to a further start, and is not a step.
-                    _ if local.up && input == Some(Input::Restart) => !is_step,
+                    _ if local.up && input == Some(Stimulus::Restart) => !is_step,
                     Ok(()) => {
                         let is_no_op =
                             record[layout.no_op(id.group()) + id.bit() / 64] >> (id.bit() % 64) & 1 == 1;
@@ -51,7 +51,7 @@ impl Space {
                     }
                     // The masks offer these until the node is found to ignore them.
                     Err(Refusal::Down | Refusal::Choosing)
-                        if matches!(input, Some(Input::Message { .. })) =>
+                        if matches!(input, Some(Stimulus::Message { .. })) =>
                     {
                         !is_step || successor.is_none()
                     }

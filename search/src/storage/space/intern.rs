@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::{self, Environment, Input, enabled};
+use framework::model::{self, Environment, Stimulus, enabled};
 use framework::testing::{Envelope, Links, Local, Payload, PendingTimer};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -94,7 +94,7 @@ impl Space {
         let mut own_events: Vec<u32> = Vec::new();
         own_events.extend(is_enabled(model::Transition::Crash).then_some(CRASH_BIT as u32));
         own_events
-            .extend(is_enabled(model::Transition::Handle(Input::Restart)).then_some(RESTART_BIT as u32));
+            .extend(is_enabled(model::Transition::Handle(Stimulus::Restart)).then_some(RESTART_BIT as u32));
         for timer in local.timers.fireable() {
             if is_enabled(model::Transition::Handle(timer.into())) {
                 own_events.push(node.intern_timer(timer));

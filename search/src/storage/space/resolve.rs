@@ -373,9 +373,7 @@ impl Space {
             let i = node as usize;
             let of_local = digest::of_local(self.addresses[i], &self.nodes[i].locals[local as usize].bytes);
             let happening = self.event(i, event);
-            let Some(fatal) =
-                happening.with_stimulus(|stimulus| supervision.fate(digest::of_input(of_local, stimulus)))
-            else {
+            let Some(fatal) = supervision.fate(digest::of_input(of_local, happening.transition())) else {
                 left.push((node, local, event));
                 continue;
             };

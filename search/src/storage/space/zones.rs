@@ -7,7 +7,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use ahash::AHashMap;
-use framework::model::{Input, Local};
+use framework::model::{Local, Stimulus};
 use framework::order;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -143,7 +143,7 @@ impl Space {
         let input = match self.base_group(event) {
             from if from < self.own_group() => {
                 let envelope = self.messages.envelope(from, node, event.bit());
-                Some(Input::Message { from: envelope.from, message: &envelope.message })
+                Some(Stimulus::Message { from: envelope.from, message: &envelope.message })
             }
             _ => match &self.nodes[node].own_events[event.bit()] {
                 OwnEvent::Timer(timer) => Some(timer.into()),

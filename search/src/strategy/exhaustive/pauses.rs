@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use framework::model::{Input, Sent, Transition};
+use framework::model::{Sent, Stimulus, Transition};
 use framework::testing::{AnyWorker, Event, Local, Pace, guard};
 
 use crate::model::handler::{Effect, Subject};
@@ -144,7 +144,7 @@ fn repeat_lazily(engine: &mut Engine<'_>, start: &State, client: usize) -> Optio
     let mut paused = Paused::default();
 
     let mut first = lazy(start.local(client).unstarted())?;
-    let sent = first.apply(address, Transition::Handle(Input::Init)).ok()?.sent;
+    let sent = first.apply(address, Transition::Handle(Stimulus::Init)).ok()?.sent;
     let first = Subject { address, bytes: first.encode().ok()?.into(), local: Arc::new(first), crash_points };
     paused.add(&first, &sent, starts[0][client], start.local(client))?;
 

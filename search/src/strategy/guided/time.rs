@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use framework::model::Input;
+use framework::model::Stimulus;
 use framework::testing::PendingTimer;
 
 use super::cursor::Cursor;
@@ -42,7 +42,7 @@ pub(super) fn hasten(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<
     for node in (0..world.len()).filter(|node| connected[*node]) {
         let local = world.local(node);
         for timer in world.fireable(node).filter(|timer| timer.length.timed().is_some()) {
-            let guard = Guard::of(local, Some(Input::Timer(timer)));
+            let guard = Guard::of(local, Some(Stimulus::Timer(timer)));
             let chances = match local.timers.timed().position(|it| it == timer) {
                 _ if zone.obstacle(node, guard).is_some() => continue,
                 Some(place) if zone.is_overdue(node, place) => TUNING.overdue_lease,
@@ -61,7 +61,7 @@ pub(super) fn hasten(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<
 pub(super) fn within_leases(cursor: &mut Cursor<'_, '_>, node: usize) -> Vec<Move> {
     let world = &mut cursor.walker.world;
     let spares = |timer: &&PendingTimer| {
-        let guard = || Guard::of(world.local(node), Some(Input::Timer(timer)));
+        let guard = || Guard::of(world.local(node), Some(Stimulus::Timer(timer)));
         world.allows_timer(node, timer)
             && world.zone.as_deref().is_none_or(|zone| !zone.outlasts_a_lease(node, guard()))
     };

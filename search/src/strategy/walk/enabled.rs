@@ -1,6 +1,6 @@
 //! The moves that are [enabled] in the state of a walk.
 
-use framework::model::{Environment, Input, Transition, enabled};
+use framework::model::{Environment, Stimulus, Transition, enabled};
 use framework::testing::{Links, Local, PendingTimer};
 
 use super::table::Move;
@@ -77,6 +77,6 @@ impl World<'_> {
     pub(crate) fn fireable(&self, node: usize) -> impl Iterator<Item = &PendingTimer> {
         let timers_run = self.rules.fires[node];
         let fireable = self.local(node).timers.fireable().into_iter();
-        fireable.filter(move |timer| timers_run || !Input::from(*timer).is_stoppable())
+        fireable.filter(move |timer| timers_run || !Stimulus::from(*timer).is_stoppable())
     }
 }

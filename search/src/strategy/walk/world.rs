@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::{Input, Outbox};
+use framework::model::{Outbox, Stimulus};
 use framework::testing::{EncodeError, Envelope, Event, Local, Locals};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -333,7 +333,7 @@ impl<'r> World<'r> {
 
     /// Returns whether a move is a restart, or a crash in one.
     fn restarts(&self, step: Move) -> bool {
-        step.sort > Sort::Timer && self.table[step].event.transition().input() == Some(Input::Restart)
+        step.sort > Sort::Timer && self.table[step].event.transition().input() == Some(Stimulus::Restart)
     }
 
     /// Returns whether a move that has not happened yet is a crash inside `init`.

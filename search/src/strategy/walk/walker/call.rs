@@ -168,8 +168,8 @@ impl Walker<'_> {
         let mut noted = None;
         if supervision.thorough || !supervision.fatal.is_empty() {
             let local = digest::of_local(event.node(), &self.world.encoded);
-            let (name, digest) = event
-                .with_stimulus(|stimulus| (HandlerName::of(stimulus), digest::of_input(local, stimulus)));
+            let name = HandlerName::of(event.transition());
+            let digest = digest::of_input(local, event.transition());
             match supervision.fate(digest) {
                 Some(fatal) if supervision.pass_over_fatal => {
                     let passed = format!("{} of {}: {}", event.handler(), event.node(), fatal.problem);
