@@ -225,7 +225,11 @@ impl Clients {
             search.monitor(appends_linearizable());
         }
         let done = search.stage(goal).goal(clients_done()).from(&start)?;
-        search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
+        search
+            .stage("every order of events until the clients are done")
+            .prune(clients_done())
+            .exhaust()
+            .from(&start)?;
         Ok(done)
     }
 }
@@ -432,8 +436,8 @@ fn t17(search: &mut SearchTest) -> Result<Reached, Failed> {
     let reached =
         search.stage("both clients get three responses").goal(three).breadth_first_to(60).from(&start)?;
     search.stage("the first 200,000 states").max_depth(100).bounded(200_000).from(&start)?;
-    search.stage("random paths of 300 events").random(30).max_depth(300).from(&start)?;
-    search.stage("random paths from three responses").random(30).max_depth(300).from(&reached)?;
+    search.stage("random walks of 300 events").random(30).max_depth(300).from(&start)?;
+    search.stage("random walks from three responses").random(30).max_depth(300).from(&reached)?;
     mixed_commands(search)?;
     Ok(reached)
 }

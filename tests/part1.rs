@@ -237,7 +237,11 @@ fn search_all<D: Design + Default>(
     search.invariant(results_ok());
     // A server that only counts its timeouts would spend the budget on one endless path.
     let done = search.stage(goal).goal(clients_done()).breadth_first_to(200).from(&start)?;
-    search.stage("every state until then").prune(clients_done()).bounded(200_000).from(&start)?;
+    search
+        .stage("every order of events until the clients are done")
+        .prune(clients_done())
+        .bounded(200_000)
+        .from(&start)?;
     Ok(done)
 }
 
@@ -279,7 +283,7 @@ fn t09<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
     });
     let reached =
         search.stage("both clients get three responses").goal(three).breadth_first_to(60).from(&start)?;
-    search.stage("random paths of 120 events").random(20).max_depth(120).from(&start)?;
-    search.stage("random paths from three responses").random(20).max_depth(120).from(&reached)?;
+    search.stage("random walks of 120 events").random(20).max_depth(120).from(&start)?;
+    search.stage("random walks from three responses").random(20).max_depth(120).from(&reached)?;
     Ok(reached)
 }

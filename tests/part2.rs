@@ -412,7 +412,7 @@ fn leaders_of<D: Design + Default>(search: &mut SearchTest, count: u16) -> Resul
     // Its timer would repair this by another election, so it does not fire.
     let both = leads::<D::Server>(S1).and(&role_is::<D::Server>(S2, Role::Candidate));
     let both = setup
-        .election_stage(search, "server1 is leader, and server2 stood in the same term")
+        .election_stage(search, "server1 is leader, and server2 was a candidate in the same term")
         .delivery(only(&without(&servers, &[S2]), &[S1, S2]))
         .prune(term_above::<D::Server>(1))
         .goal(both.named("server1 is leader, and server2 is candidate in its term"))
@@ -460,7 +460,7 @@ fn t09<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
         .from(&gone)?;
     let [a, b, c] = [S1, S2, S3].map(|server| role_is::<D::Server>(server, Role::Candidate));
     let split = setup
-        .election_stage(search, "all three servers stand at once")
+        .election_stage(search, "all three servers start an election at once")
         .delivery(alone(&[S1, S2, S3]))
         .prune(term_above::<D::Server>(TERMS))
         .goal(a.and(&b).and(&c).named("all three servers are candidates"))
@@ -486,7 +486,7 @@ fn t10<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
         .goal(some_leader::<D::Server>())
         .from(&start)?;
     setup
-        .election_stage(search, "the first term up to depth 14")
+        .election_stage(search, "every order of up to 14 events in the first term")
         .prune(term_above::<D::Server>(1))
         .to_depth(14)
         .from(&start)?;
@@ -496,7 +496,7 @@ fn t10<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
         .delivery(only(&[S1, S2, S3], &[S1, S2]))
         .to_depth(12)
         .from(&start)?;
-    setup.election_stage(search, "every state up to depth 9").to_depth(9).from(&start)?;
+    setup.election_stage(search, "every order of up to 9 events").to_depth(9).from(&start)?;
     Ok(led)
 }
 
@@ -514,7 +514,7 @@ fn t11<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
             .from(&start)?;
         // Two candidates are enough to split the votes.
         setup
-            .election_stage(search, &format!("every state up to depth {depth}"))
+            .election_stage(search, &format!("every order of up to {depth} events"))
             .delivery(only(&servers, &[S1, S2]))
             .to_depth(depth)
             .from(&start)?;
@@ -578,7 +578,7 @@ fn t13<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
     let term = highest_term::<D::Server>(&voted);
     // No answer reached server1, which starts another election.
     let again = setup
-        .election_stage(search, "server1 stands again")
+        .election_stage(search, "server1 starts another election")
         .delivery(alone(&[S1]))
         .prune(term_above::<D::Server>(term + TERMS))
         .goal(stands_after::<D::Server>(S1, term))
@@ -628,8 +628,7 @@ fn stands_after<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
 
 /// No server is leader, because all votes are old.
 fn no_leader_yet<N: Node + Inspect>() -> Predicate {
-    // Shown as "stale votes do not elect a leader".
-    Predicate::for_each("old votes elect no leader", |server, node: &N| {
+    Predicate::for_each("stale votes do not elect a leader", |server, node: &N| {
         if node.role() != Role::Leader {
             return Outcome::holds();
         }
@@ -653,7 +652,7 @@ fn t14<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
             .goal(some_leader::<D::Server>())
             .from(&start)?;
         setup
-            .election_stage(search, &format!("random paths of {count} servers"))
+            .election_stage(search, &format!("random walks of {count} servers"))
             .random(150)
             .max_depth(200)
             .from(&start)?;

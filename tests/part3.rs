@@ -168,7 +168,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             )
             .points(10)
             .credit("server2 has the first command", 1)
-            .credit("the leader commits it", 2)
+            .credit("the leader commits the command", 2)
             .credit("the client is done", 2)
             .states(1_000_000),
         )

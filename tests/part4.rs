@@ -96,7 +96,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 searches::vote::<D>,
             )
             .points(12)
-            .credit("server3 votes for server1, and server2 stands, too", 1)
+            .credit("server3 votes for server1, and server2 starts an election too", 1)
             .credit("server3 crashes at any moment", 4)
             .states(500_000),
         )
@@ -129,7 +129,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 searches::removed::<D>,
             )
             .points(6)
-            .credit("another entry replaces it", 1)
+            .credit("another entry replaces the first", 1)
             .states(500_000),
         )
         .test(

@@ -113,7 +113,7 @@ fn votes<D: Reconfigurable + Default>(part: Part) -> Part {
                 votes::late_answers::<D>,
             )
             .points(5)
-            .credit("server3 stands", 1)
+            .credit("server3 starts an election", 1)
             .states(500_000),
         )
         .test(

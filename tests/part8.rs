@@ -342,7 +342,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
 }
 
 fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
-    part.section("Leaders in between")
+    part.section("Leader changes during a reconfiguration")
         .test(
             Test::search(
                 28,

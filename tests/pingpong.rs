@@ -91,7 +91,11 @@ fn t04(search: &mut SearchTest) -> Result<Reached, Failed> {
     let start = search.start(&system(1, &["ping-%i"], 10)?)?;
     search.invariant(results_ok());
     let done = search.stage("the client gets all its pongs").goal(clients_done()).from(&start)?;
-    search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
+    search
+        .stage("every order of events until the clients are done")
+        .prune(clients_done())
+        .exhaust()
+        .from(&start)?;
     Ok(done)
 }
 

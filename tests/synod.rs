@@ -226,7 +226,7 @@ fn later_proposer<D: Design + Default>(search: &mut SearchTest) -> Result<Reache
     let first = reach(search, name, &[P[0], A[0], A[1]], has_decided::<D>(P[0]), &start)?;
     let net = only(&[P[1], A[1], A[2]], &P[1..2]);
     search
-        .stage("whatever proposer2 does with acceptors 2 and 3")
+        .stage("explore whatever proposer2 does with acceptors 2 and 3")
         .delivery(net)
         .bounded(200_000)
         .from(&first)?;
@@ -256,13 +256,13 @@ fn two_values<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, F
     let start = start::<D>(search, 3, 3)?;
     let one = one_accepted::<D>(search, &start)?;
     let net = [P[1], A[0], A[1], A[2]];
-    let stage = search.stage("whatever proposer2 does with all acceptors");
+    let stage = search.stage("explore whatever proposer2 does with all acceptors");
     stage.delivery(only(&net, &net[..1])).bounded(200_000).from(&one)?;
     let two = two_accepted::<D>(search, &one)?;
     let both = second_decided::<D>(search, &two)?;
     for (name, other) in [("acceptors 1 and 2", A[1]), ("acceptors 1 and 3", A[2])] {
         let net = [P[2], A[0], other];
-        let stage = search.stage(&format!("whatever proposer3 does with {name}"));
+        let stage = search.stage(&format!("explore whatever proposer3 does with {name}"));
         stage.delivery(only(&net, &net[..1])).bounded(100_000).from(&both)?;
     }
     let goal = decided::<D>(P[2], VALUES[1]);
@@ -317,8 +317,7 @@ fn half<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed>
     let three = [P[0], A[0], A[1], A[2]];
     let done = reach(search, "three acceptors of four are enough", &three, has_decided::<D>(P[0]), &start)?;
     let two = [P[0], P[1], A[0], A[1]];
-    // Shown as "two of four acceptors cannot choose a value".
-    let none = someone_decided::<D>().not().named("two acceptors of four choose nothing");
+    let none = someone_decided::<D>().not().named("two of four acceptors cannot choose a value");
     let stage = search.stage("two acceptors of four").delivery(only(&two, &P[..2]));
     stage.invariant(none).bounded(200_000).from(&start)?;
     Ok(done)

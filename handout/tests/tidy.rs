@@ -73,26 +73,32 @@ fn in_the_students_tools_only_portable_knows_the_operating_system() {
 }
 
 #[test]
-fn every_title_belongs_to_a_name_and_leads_to_it_in_the_source() {
-    let of_labs =
-        |(path, _): &(PathBuf, String)| ["labs", "tests"].iter().any(|it| path.starts_with(root().join(it)));
-    let sources = String::from_iter(all(".rs").into_iter().filter(of_labs).map(|(_, text)| text));
+fn every_former_name_leads_to_a_present_one() {
+    let of_course = |(path, _): &(PathBuf, String)| {
+        ["labs", "tests", "framework/src"].iter().any(|it| path.starts_with(root().join(it)))
+    };
+    let sources = String::from_iter(all(".rs").into_iter().filter(of_course).map(|(_, text)| text));
     let longest_part = |pattern: &'static str| pattern.split("{}").max_by_key(|part| part.len()).unwrap();
 
-    for (name, _) in portable::titles::STAGES.iter().chain(portable::titles::PROPERTIES) {
+    for (_, name) in renamed::STAGES.iter().chain(renamed::PROPERTIES) {
         assert!(sources.contains(longest_part(name)), "nothing is named `{name}`");
-    }
-    for (_, title) in portable::titles::PROPERTIES {
-        assert!(sources.contains(longest_part(title)), "no comment has the title `{title}`");
     }
 }
 
 #[test]
-fn the_pages_of_the_labs_use_titles() {
-    for (path, text) in all(".md").iter().filter(|(path, _)| path.starts_with(root().join("labs"))) {
-        for (name, _) in portable::titles::PROPERTIES {
-            let is_quoted = text.contains(&format!("`{name}`")) || text.contains(&format!("<code>{name}<"));
-            assert!(!is_quoted, "{} has the name `{name}`", path.display());
+fn the_labs_and_their_pages_use_no_former_name() {
+    let of_course = |path: &PathBuf| {
+        ["labs", "tests"].iter().any(|it| path.starts_with(root().join(it)))
+            && !path.starts_with(root().join("tests/compat"))
+    };
+    for (path, text) in all(".md").iter().chain(&all(".rs")).filter(|(path, _)| of_course(path)) {
+        for (name, _) in renamed::STAGES.iter().chain(renamed::PROPERTIES) {
+            let quotes = [format!("`{name}`"), format!("<code>{name}<"), format!("\"{name}\"")];
+            assert!(
+                !quotes.iter().any(|quote| text.contains(quote)),
+                "{} has the name `{name}`",
+                path.display()
+            );
         }
     }
 }
@@ -114,8 +120,7 @@ fn the_index_of_raft_lists_every_property() {
     let names = BTreeSet::from_iter(sources.flat_map(|(_, text)| property_names(&text)));
     assert!(names.len() > 80, "only {} properties were recognized", names.len());
 
-    let titles = names.iter().map(|name| portable::titles::title(name));
-    let missing = Vec::from_iter(titles.filter(|title| !index.contains(&format!("| `{title}`"))));
+    let missing = Vec::from_iter(names.iter().filter(|name| !index.contains(&format!("| `{name}`"))));
     assert!(missing.is_empty(), "labs/raft/docs/properties.md lacks {missing:#?}");
 }
 

@@ -35,6 +35,8 @@ pub(crate) struct Config {
     pub(crate) crash_points: CrashPoints,
     pub(crate) persisting: Persisting,
     pub(crate) premises: Premises,
+    /// See [`Query::renamer`](crate::Query::renamer).
+    pub(crate) renamer: Option<fn(&str) -> String>,
 }
 
 /// A bound on the messages that each link holds; see [`Query::capacity`](crate::Query::capacity).
@@ -89,6 +91,7 @@ impl Config {
             persisting: Persisting::new(starts.first().map_or(&[], |start| &start.locals)),
             crash_points: starts.first().map_or(CrashPoints::All, |start| CrashPoints::on(start.links())),
             premises,
+            renamer: None,
             settings,
         }
     }

@@ -9,6 +9,7 @@ pub use framework::testing::HandlerFault;
 use framework::testing::predicate::Unmet;
 use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
+use tracefile::file::VerdictKind;
 
 use crate::model::state::State;
 use crate::model::unserialized::UNDECODABLE;
@@ -101,25 +102,30 @@ impl Verdict {
     /// `livelock`, `handler-panicked`, `handler-hung`, `handler-died`, `nondeterministic`, `predicate-panicked`, `predicate-died`,
     /// `budget-depth`, `budget-states`, `budget-time`, `budget-memory`, `budget-probes`, `refused`, `canceled`.
     pub fn word(&self) -> &'static str {
+        self.kind().word()
+    }
+
+    /// Returns its kind, as traces store it.
+    pub fn kind(&self) -> VerdictKind {
         match self {
-            Self::Exhausted => "exhausted",
-            Self::GoalFound { .. } => "goal-found",
-            Self::Violated { .. } => "violated",
-            Self::Stuck { .. } => "stuck",
-            Self::Livelock { .. } => "livelock",
-            Self::HandlerPanicked(_) => "handler-panicked",
-            Self::HandlerHung(_) => "handler-hung",
-            Self::HandlerDied(_) => "handler-died",
-            Self::Nondeterministic(_) => "nondeterministic",
-            Self::PredicatePanicked { .. } => "predicate-panicked",
-            Self::PredicateDied { .. } => "predicate-died",
-            Self::BudgetSpent(Budget::Depth) => "budget-depth",
-            Self::BudgetSpent(Budget::States) => "budget-states",
-            Self::BudgetSpent(Budget::Time) => "budget-time",
-            Self::BudgetSpent(Budget::Memory) => "budget-memory",
-            Self::BudgetSpent(Budget::Probes) => "budget-probes",
-            Self::Refused { .. } => "refused",
-            Self::Canceled => "canceled",
+            Self::Exhausted => VerdictKind::Exhausted,
+            Self::GoalFound { .. } => VerdictKind::GoalFound,
+            Self::Violated { .. } => VerdictKind::Violated,
+            Self::Stuck { .. } => VerdictKind::Stuck,
+            Self::Livelock { .. } => VerdictKind::Livelock,
+            Self::HandlerPanicked(_) => VerdictKind::HandlerPanicked,
+            Self::HandlerHung(_) => VerdictKind::HandlerHung,
+            Self::HandlerDied(_) => VerdictKind::HandlerDied,
+            Self::Nondeterministic(_) => VerdictKind::Nondeterministic,
+            Self::PredicatePanicked { .. } => VerdictKind::PredicatePanicked,
+            Self::PredicateDied { .. } => VerdictKind::PredicateDied,
+            Self::BudgetSpent(Budget::Depth) => VerdictKind::BudgetDepth,
+            Self::BudgetSpent(Budget::States) => VerdictKind::BudgetStates,
+            Self::BudgetSpent(Budget::Time) => VerdictKind::BudgetTime,
+            Self::BudgetSpent(Budget::Memory) => VerdictKind::BudgetMemory,
+            Self::BudgetSpent(Budget::Probes) => VerdictKind::BudgetProbes,
+            Self::Refused { .. } => VerdictKind::Refused,
+            Self::Canceled => VerdictKind::Canceled,
         }
     }
 

@@ -45,7 +45,7 @@ pub(crate) fn attempt(
     goal: Predicate,
     from: &State,
 ) -> Result<State, Failed> {
-    let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, timers));
+    let stage = search.stage(&format!("{name} (optional)")).delivery(only(nodes, timers));
     let reached = stage.max_depth(from.depth() + NEAR).states(STATES).perhaps(goal).from(from)?;
     Ok(without_pending(reached.as_deref().unwrap_or(from)))
 }

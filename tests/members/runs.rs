@@ -41,8 +41,7 @@ fn change_to<D: Reconfigurable>(talk: &mut Talk<D::Client>, members: &[Address])
 fn wait_for<D: Reconfigurable>(talk: &mut Talk<D::Client>, members: &[Address]) -> Result<(), Failed> {
     let know = members.iter().map(|server| decide_next::<D::Server>(*server, members));
     let all = know.reduce(|all, one| all.and(&one)).unwrap_or_else(Predicate::always);
-    // Shown as "every new member has adopted the new membership".
-    let all = all.named("each of the new members knows that they decide");
+    let all = all.named("every new member has adopted the new membership");
     Ok(talk.run.wait_for(&all, Duration::from_secs(60)).map(drop)?)
 }
 

@@ -33,11 +33,9 @@ pub(crate) fn begin<D: Reconfigurable + Default>(
 /// After a change from {1} to {1,2}: server1 alone answers client2 no more, and both together do.
 fn both_are_needed(search: &mut SearchTest, changed: &State) -> Result<Reached, Failed> {
     search
-        // Shown as "server1 can no longer answer by itself".
-        .stage("server1 alone answers no more")
+        .stage("server1 can no longer answer by itself")
         .delivery(only(&[S1, C2], &[S1, C2]))
-        // Shown as "one of two members cannot choose a command".
-        .invariant(client_done(C2).not().named("one of two members chooses nothing"))
+        .invariant(client_done(C2).not().named("one of two members cannot choose a command"))
         .max_depth(changed.depth() + EVENTS)
         .bounded(50_000)
         .from(changed)?;
@@ -106,8 +104,7 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     search
         .stage("server1 and server2 are not a majority any more")
         .delivery(only(&[S1, S2, C2], &[S1, S2, C2]))
-        // Shown as "one of three members cannot choose a command".
-        .invariant(client_done(C2).not().named("one of three members chooses nothing"))
+        .invariant(client_done(C2).not().named("one of three members cannot choose a command"))
         .bounded(150_000)
         .from(&changed)?;
     let net: (&[Address], &[Address]) = (&[S1, S4, C2], &[S1, C2]);
@@ -118,7 +115,7 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     let leads = decide_next::<D::Server>(S3, &[S1, S3, S4]);
     let leads = reach(search, "server3 finds the change with the help of server2", net, leads, &done)?;
     let net = only(&[S1, S2, S3, S4, C3], &[C3]);
-    search.stage("whatever server3 does then").delivery(net).bounded(150_000).from(&leads)?;
+    search.stage("explore whatever server3 does then").delivery(net).bounded(150_000).from(&leads)?;
     let net: (&[Address], &[Address]) = (&[S3, S4, C3], &[S3, S4, C3]);
     let done = reach(search, "server3 and server4 answer client3", net, client_done(C3), &leads)?;
 
@@ -134,10 +131,13 @@ pub(crate) fn no_slot_before_its_members<D: Reconfigurable + Default>(
     let all: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
     let has = lead::<D>(search, "server1 leads", all, (S1, C1), &start)?;
     let net = only(&[S1, C1, C2, C3], &[S1, C2, C3]);
-    // Shown as "commands outrun the slots whose membership is known".
-    search.stage("more commands come than slots are known").delivery(net).bounded(50_000).from(&has)?;
+    search
+        .stage("commands outrun the slots whose membership is known")
+        .delivery(net)
+        .bounded(50_000)
+        .from(&has)?;
     let net = only(&[S1, S2, S3, C1, C2, C3], &[S1]);
-    search.stage("whatever servers 1 to 3 choose").delivery(net).bounded(200_000).from(&has)?;
+    search.stage("explore whatever servers 1 to 3 choose").delivery(net).bounded(200_000).from(&has)?;
     reach(search, "the members have changed", all, client_done(C1), &has)
 }
 
@@ -165,7 +165,7 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
     let has = lead::<D>(search, "server1 leads", net, (S1, C1), &start)?;
     let changed = reach(search, "the members have changed", net, client_has_results(C1, 1), &has)?;
-    search.stage("random paths from the start").random(60).max_depth(300).from(&start)?;
-    search.stage("random paths from the first change").random(60).max_depth(300).from(&changed)?;
+    search.stage("random walks from the start").random(60).max_depth(300).from(&start)?;
+    search.stage("random walks from the first change").random(60).max_depth(300).from(&changed)?;
     Ok(changed)
 }

@@ -98,7 +98,7 @@ pub(crate) fn lost<D: Design + Default>(search: &mut SearchTest) -> Result<Reach
     // A correct leader answers only after an entry of its own term is on a majority, too.
     let answered = if script.situation("x is on a majority, and no later entry is", c.x_is_last) {
         script
-            .stage("(c) client1 is answered, perhaps", only(&[S1, S2, S3, C1], &[]), c.third)
+            .stage("(c) client1 is answered (optional)", only(&[S1, S2, S3, C1], &[]), c.third)
             .prune(last_entry_after::<D::Server>(S2, c.second))
             .prune(last_entry_after::<D::Server>(S3, c.second))
             .perhaps(client_done(C1))

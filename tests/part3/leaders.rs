@@ -65,7 +65,8 @@ pub(crate) fn shorter_log<D: Design + Default>(search: &mut SearchTest) -> Resul
     script.elect("server2 wins with an equal log", S2, &[S2, S3], &everywhere)?;
 
     let two = committed::<D::Server>(S1, C2, 1);
-    let two = script.reach("the next is committed", only(&[S1, S3, C2], &[S1, C2]), two, &everywhere)?;
+    let two =
+        script.reach("the next command is committed", only(&[S1, S3, C2], &[S1, C2]), two, &everywhere)?;
     let latest = latest_term::<D::Server>(&two.view());
     script
         .stage("server2 does not win with its shorter log", only(&[S2, S3], &[S2]), latest + 2)
@@ -100,14 +101,12 @@ pub(crate) fn old_messages<D: Design + Default>(search: &mut SearchTest) -> Resu
 
     let second = script.elect("server2 is leader", S2, &[S2, S3], &alone)?;
     let with_client = only(&[S1, S2, S3, C3], &[S2, C3]);
-    // Shown as "stale messages interleave with the second leader's".
-    script.some("old messages meet the second leader's", with_client, 400_000, &second)?;
+    script.some("stale messages interleave with the second leader's", with_client, 400_000, &second)?;
     let quick = |sequence| committed::<D::Server>(S2, C3, sequence);
     let net = || only(&[S2, S3, C3], &[S2, C3]);
     let one = script.reach("an entry of the second leader is committed", net(), quick(1), &second)?;
     let two = script.reach("another entry of the second leader is committed", net(), quick(2), &one)?;
-    // Shown as "stale messages arrive after a commit".
-    script.some("old messages meet committed entries", only(&THREE, &[S2]), 300_000, &two)?;
+    script.some("stale messages arrive after a commit", only(&THREE, &[S2]), 300_000, &two)?;
 
     let third = script.elect("server3 is leader", S3, &[S2, S3], &two)?;
     let net = || only(&[S1, S3, C4], &[S3, C4]);
@@ -144,10 +143,9 @@ pub(crate) fn old_acknowledgments<D: Design + Default>(search: &mut SearchTest) 
     // Only messages of the second leader arrive; those of the first one, which also gets requests, would only add
     // states.
     let replaced = [S1, S2].map(|server| has(server, C3).and(&has(server, C1).not()));
-    // Shown as "client3's command has overwritten the others".
-    let replaced = replaced[0].and(&replaced[1]).named("client3's command is in place of the others");
+    let replaced = replaced[0].and(&replaced[1]).named("client3's command has overwritten the others");
     let net = only(&[S1, S2, S5, C3], &[S5, C3]);
-    let replaced = script.reach("its entry replaces them", net, replaced, &second)?;
+    let replaced = script.reach("the new leader's entry replaces the old ones", net, replaced, &second)?;
 
     let third = script.elect("server1 is leader again", S1, &[S1, S3, S4], &replaced)?;
     let net = only(&[S1, S3, C4], &[S1, C4]);
@@ -195,8 +193,7 @@ pub(crate) fn duplicate_requests<D: Design + Default>(search: &mut SearchTest) -
     let mut script = Script::<D::Server>::new(search);
     let first = script.elect("server1 is leader", S1, &THREE, &start)?;
     let both = has_command::<D::Server>(S2, C1, 1).and(&committed_somewhere::<D::Server>(C1, 1).not());
-    // Shown as "server2 has the command, and no server has marked it as committed".
-    let both = both.named("server2 has the command, and no server knows it to be committed");
+    let both = both.named("server2 has the command, and no server has marked it as committed");
     let net = only(&[S1, S2, C1], &[S1, C1]);
     let both = script.reach("the first leader replicates x", net, both, &first)?;
 

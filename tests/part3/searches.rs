@@ -35,7 +35,11 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let mut script = Script::<D::Server>::new(search);
     let leader = script.elect("the only server is leader", S1, &[S1], &start)?;
     let done = script.reach("the client is done", |_| {}, clients_done(), &leader)?;
-    script.stage("every state until then", |_| {}, 2).prune(clients_done()).bounded(20_000).from(&start)?;
+    script
+        .stage("every order of events until the clients are done", |_| {}, 2)
+        .prune(clients_done())
+        .bounded(20_000)
+        .from(&start)?;
     Ok(done)
 }
 
@@ -59,14 +63,18 @@ pub(crate) fn two_commands<D: Design + Default>(search: &mut SearchTest) -> Resu
     )?;
     let stored =
         script.reach("server2 has the first command", net(), has_command::<D::Server>(S2, C1, 1), &leader)?;
-    let first = script.reach("the leader commits it", net(), committed::<D::Server>(S1, C1, 1), &stored)?;
+    let first =
+        script.reach("the leader commits the command", net(), committed::<D::Server>(S1, C1, 1), &stored)?;
     let follower = committed::<D::Server>(S2, C1, 1);
-    script.reach("server2 knows that it is committed", net(), follower, &first)?;
+    script.reach("server2 learns that the command is committed", net(), follower, &first)?;
     let all = || only(&[S1, S2, S3, C1], &[S1, C1]);
     let done = script.reach("the client is done", all(), clients_done(), &first)?;
     script.some("every state near the first commit", only(&[S1, S2, S3, C1], &[]), 100_000, &first)?;
-    // Shown as "other orders of the next events".
-    script.stage("around it", |_| {}, 2).prune(clients_done()).bounded(500_000).from(&first)?;
+    script
+        .stage("other orders of the next events", |_| {}, 2)
+        .prune(clients_done())
+        .bounded(500_000)
+        .from(&first)?;
     search.stage("every state near the start").prune(term_above::<D::Server>(2)).to_depth(9).from(&start)?;
     Ok(done)
 }
@@ -89,7 +97,7 @@ pub(crate) fn every_majority<D: Design + Default>(search: &mut SearchTest) -> Re
     script.reach("client2 is answered by server2 and server3", y, client_done(C2), &other)?;
     let latest = latest_term::<D::Server>(&x.view());
     let others = only(&[S2, S3, C2], &[S2, S3, C2]);
-    script.stage("whatever server2 and server3 do", others, latest + 2).bounded(400_000).from(&x)?;
+    script.stage("explore whatever server2 and server3 do", others, latest + 2).bounded(400_000).from(&x)?;
     Ok(done)
 }
 
@@ -138,8 +146,7 @@ fn two_of<D: Design + Default>(search: &mut SearchTest, servers: u16, why: &str)
     let stage = stage.invariant(committed_somewhere::<D::Server>(C1, 1).not().named(why));
     stage.invariant(none_decided()).bounded(100_000).from(&leader)?;
     let three = only(&[S1, S2, S3, C1], &[S1, C1]);
-    // Shown as "three of five servers can commit".
-    script.reach("three are enough", three, clients_done(), &stored)
+    script.reach("three of five servers can commit", three, clients_done(), &stored)
 }
 
 /// Random paths with all checks.
@@ -161,8 +168,8 @@ fn random<D: Design + Default>(
         client_has_results(C1, 1),
         &leader,
     )?;
-    search.stage("random paths from the start").random(probes).max_depth(250).from(&start)?;
-    search.stage("random paths from the first answer").random(probes).max_depth(250).from(&done)?;
+    search.stage("random walks from the start").random(probes).max_depth(250).from(&start)?;
+    search.stage("random walks from the first answer").random(probes).max_depth(250).from(&done)?;
     Ok(done)
 }
 

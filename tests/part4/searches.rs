@@ -30,7 +30,7 @@ pub(crate) fn vote<D: Design + Default>(search: &mut SearchTest) -> Result<Reach
     let rivals = voted::<D::Server>(S3, S1).and(&stands::<D::Server>(S2));
     let rivals = rivals.named("server3 has voted for server1, and server2 is candidate, too");
     let net = || only(&THREE, &[S1, S2]);
-    let stage = script.stage("server3 votes for server1, and server2 stands, too", net(), 1);
+    let stage = script.stage("server3 votes for server1, and server2 starts an election too", net(), 1);
     let rivals = stage.goal(rivals).keep(50).from(&start)?;
     let stage = script.stage("server3 crashes at any moment", net(), 1).settings(crashes(&[S3], 1));
     stage.bounded(300_000).from(&start)?;
@@ -129,8 +129,11 @@ fn lost<D: Design>(
     crashed: Address,
 ) -> Result<(), Failed> {
     let latest = latest_term::<D::Server>(&from.view());
-    let stage =
-        script.stage("server3, which lacks an entry, stands", only(&[S3, crashed], &[S3]), latest + 2);
+    let stage = script.stage(
+        "server3, which lacks an entry, starts an election",
+        only(&[S3, crashed], &[S3]),
+        latest + 2,
+    );
     let wins = stage.perhaps(leads_after::<D::Server>(S3, latest)).from(from)?;
     if let Some(wins) = wins {
         let (nodes, timers) = ([S3, crashed, C2], [S3, C2]);
@@ -155,9 +158,8 @@ pub(crate) fn removed<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let net = || only(&[S1, S2, C2], &[S2, C2]);
     // Only messages of the second leader arrive; those of the first one, which also gets requests, would only add
     // states.
-    // Shown as "client2's command has overwritten the other".
-    let replaced = has(S1, C2).and(&has(S1, C1).not()).named("client2's command is in place of the other");
-    let b = script.reach("another entry replaces it", net(), replaced, &second)?;
+    let replaced = has(S1, C2).and(&has(S1, C1).not()).named("client2's command has overwritten the other");
+    let b = script.reach("another entry replaces the first", net(), replaced, &second)?;
     let done = script.reach("client2 is answered", net(), client_done(C2), &b)?;
     let again = crash_and_restart(&done, S1)?;
     let latest = latest_term::<D::Server>(&done.view());
@@ -189,7 +191,7 @@ pub(crate) fn term<D: Design + Default>(search: &mut SearchTest) -> Result<Reach
     let stage = script.stage("server3 crashes at any moment", net(), latest).settings(crashes(&[S3], 1));
     stage.exhaust().from(&first)?;
     let second = script.elect("server3 is leader in a later term", S3, &[S2, S3], &heard)?;
-    let stage = script.stage("the old leader learns of it, and crashes", net(), latest + 1);
+    let stage = script.stage("the old leader learns of the later term, and crashes", net(), latest + 1);
     stage.settings(crashes(&[S1], 1)).exhaust().from(&second)?;
     let again = crash_and_restart(&second, S3)?;
     script.elect("server1 is leader in an even later term", S1, &[S1, S2], &again)
@@ -241,7 +243,7 @@ pub(crate) fn random<D: Design + Default>(search: &mut SearchTest) -> Result<Rea
     let net = only(&[S1, S2, C1], &[S1, C1]);
     let one = script.reach("a command is committed", net, committed::<D::Server>(S1, C1, 1), &leader)?;
     for (name, from) in
-        [("random paths from the first leader", &leader), ("random paths from the first commit", &one)]
+        [("random walks from the first leader", &leader), ("random walks from the first commit", &one)]
     {
         search.stage(name).crashes(4).random(100).max_depth(200).from(from)?;
     }

@@ -50,8 +50,7 @@ fn compacted<D: Design>(
         state = script.reach(name, net(), client_has_results(C1, count), &state)?;
     }
     let both = discarded::<D::Server>(S1).and(&discarded::<D::Server>(S2));
-    // Shown as "server1 and server2 have compacted their logs".
-    let both = both.named("server1 and server2 have discarded the beginning of their logs");
+    let both = both.named("server1 and server2 have compacted their logs");
     script.reach("both compact their logs", net(), both, &state)
 }
 
@@ -171,15 +170,12 @@ pub(crate) fn votes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let mut script = Script::<D::Server>::new(search);
     let compacted = compacted::<D>(&mut script, 3, &start)?;
     let term = latest_term::<D::Server>(&compacted.view());
-    // Shown as "server3, which lags behind, starts an election".
-    let stage = script.stage("server3, which lacks everything, stands", only(&THREE, &[S3]), term + 2);
+    let stage = script.stage("server3, which lags behind, starts an election", only(&THREE, &[S3]), term + 2);
     // Messages of server1 may still bring it some or all of the entries; with all of them it may be elected.
     let last = compacted.view().node::<D::Server>(S1).map_or(0, Inspect::last_index);
-    // Shown as "server3 has all entries".
-    let complete = about(S3, "server3 has all", move |node: &D::Server| node.last_index() >= last);
+    let complete = about(S3, "server3 has all entries", move |node: &D::Server| node.last_index() >= last);
     let wins = leads_after::<D::Server>(S3, term).not().or(&complete);
-    // Shown as "a server that lacks the compacted entries is not elected".
-    let wins = wins.named("a server without discarded entries is not elected");
+    let wins = wins.named("a server that lacks the compacted entries is not elected");
     stage.invariant(wins).bounded(100_000).from(&compacted)?;
     let next = script.elect("server2 is leader", S2, &[S2, S3], &without_pending(&compacted))?;
     let net = || only(&[S2, S3, C2], &[S2, C2]);
@@ -283,8 +279,12 @@ pub(crate) fn crossing<D: Design + Default>(search: &mut SearchTest) -> Result<R
     let second = script.reach("server1 has its second command", net, b, &first)?;
     let net = only(&[S1, C2], &[C2]);
     let both = script.reach("server1 has a command of client2, too", net, x, &second)?;
-    // Shown as "snapshots and entries arrive out of order".
-    script.some("snapshots and entries cross", only(&[S1, S2, S3, C1, C2], &[S1]), 300_000, &both)?;
+    script.some(
+        "snapshots and entries arrive out of order",
+        only(&[S1, S2, S3, C1, C2], &[S1]),
+        300_000,
+        &both,
+    )?;
     let net = only(&[S1, S2, S3, C1, C2], &[S1, C1, C2]);
     let answered = client_done(C1).and(&client_done(C2));
     let answered = script.reach("both clients are answered", net, answered, &both)?;
@@ -313,7 +313,7 @@ pub(crate) fn random<D: Design + Default>(search: &mut SearchTest) -> Result<Rea
         state = script.reach("client1 is answered", net(), client_has_results(C1, count), &state)?;
     }
     for (name, from) in
-        [("random paths from the first leader", &leader), ("random paths after three commands", &state)]
+        [("random walks from the first leader", &leader), ("random walks after three commands", &state)]
     {
         search.stage(name).settings(crashes(&THREE, 3)).random(40).max_depth(200).from(from)?;
     }

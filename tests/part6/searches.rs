@@ -59,7 +59,7 @@ pub(crate) fn stale_leader<D: Design + Default>(search: &mut SearchTest) -> Resu
         let net = || only(&[S2, S3, C2], &[S2, C2]);
         let name = "client2 is answered by server2";
         let two = script.reach(name, net(), client_has_results(C2, 1), &second)?;
-        script.some("server1 is asked, and does not know of server2", cut_off(C2), 150_000, &two)?;
+        script.some("server1 gets a read before it learns that server2 leads", cut_off(C2), 150_000, &two)?;
         let all = only(&[S1, S2, S3, C2], &[S1, C2]);
         script.some("server1 is asked, and the others refuse what it sends", all, 50_000, &two)?;
         last = Some(script.reach("client2 reads from server2", net(), client_done(C2), &two)?);
@@ -149,6 +149,6 @@ pub(crate) fn random<D: Design + Default>(search: &mut SearchTest) -> Result<Rea
     let start = setup.start(search)?;
     let mut script = Script::<D::Server>::new(search);
     let leader = script.elect("server1 is leader", S1, &THREE, &start)?;
-    search.stage("random paths").random(120).max_depth(250).from(&leader)?;
+    search.stage("random walks").random(120).max_depth(250).from(&leader)?;
     Ok(leader)
 }

@@ -31,8 +31,7 @@ fn administered<D: Reconfigurable + Default>(
 fn complete_first<D: Reconfigurable>(server: Address, client: Address) -> Predicate {
     let stands = has_role::<D::Server>(server, Role::Candidate);
     let has = has_command::<D::Server>(server, client, 1);
-    // Shown as "the transfer target starts an election only after it has caught up".
-    Predicate::new("who shall lead stands when its log is complete", move |view| {
+    Predicate::new("the transfer target starts an election only after it has caught up", move |view| {
         if !stands.check(view).is_ok() || has.check(view).is_ok() {
             return Outcome::holds();
         }
@@ -106,8 +105,7 @@ pub(crate) fn ends<D: Reconfigurable + Default>(search: &mut SearchTest) -> Resu
 }
 
 fn no_election_after<D: Reconfigurable>(term: u64) -> Predicate {
-    // Shown as "a stale transfer request does not start an election".
-    term_above::<D::Server>(term).not().named("a transfer of an earlier term begins no election")
+    term_above::<D::Server>(term).not().named("a stale transfer request does not start an election")
 }
 
 pub(crate) fn old<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
@@ -151,9 +149,9 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let mut script = Script::<D::Server>::new(search);
     let leader = script.elect("server1 is leader", S1, &THREE, &start)?;
     let from = without_pending(&leader);
-    search.stage("random paths").random(100).max_depth(200).from(&leader)?;
+    search.stage("random walks").random(100).max_depth(200).from(&leader)?;
     search
-        .stage("random paths with crashes")
+        .stage("random walks with crashes")
         .settings(crashes(&THREE, 2))
         .random(50)
         .max_depth(200)

@@ -38,7 +38,7 @@ pub(crate) fn commands_around_a_change<D: Reconfigurable + Default>(
         };
         let pair = [S1, sender];
         let stage = script.stage(
-            &format!("server2 stores the command of {sender}, perhaps"),
+            &format!("server2 stores the command of {sender} (optional)"),
             only(&pair, &pair),
             term,
         );

@@ -158,7 +158,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 is leader", S1, &[S1, S2], &start)?;
     let compacted = client_has_results(A1, 1).and(&has_snapshot_with_learner::<D::Server>(S1, S4));
-    let name = "the log that server4 lacks is discarded";
+    let name = "a snapshot replaces the entries that server4 lacks";
     let compacted = after_compaction(&mut script, name, &[S1, S2, A1], compacted, &led)?;
     let compacted = without_pending(&compacted);
     let net = only(&[S1, S4], &[S1]);
@@ -171,12 +171,16 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let joint_snapshot = snapshot_has::<D::Server>(S2, &change);
     let term = latest_term::<D::Server>(&entered.view());
     let within = script
-        .stage("C_old,new is the newest in a snapshot, perhaps", net, term)
+        .stage("C_old,new is the newest in a snapshot (optional)", net, term)
         .situation(joint_snapshot)
         .from(&entered)?;
     if let Some(within) = &within {
         let again = script
-            .stage("server2 restarts from it and uses it", only(&[], &[]), term)
+            .stage(
+                "server2 restarts from its snapshot, and uses the configuration in it",
+                only(&[], &[]),
+                term,
+            )
             .settings(|settings| {
                 settings.faults.crashes(1).restarts(1).node(S1, false);
             })
@@ -188,7 +192,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let moved = snapshot_has::<D::Server>(S1, &after).and(&client_done(A1));
     let moved = after_compaction(&mut script, "C_new is in a snapshot", &[S1, S2, S4, A1], moved, &entered)?;
     script
-        .stage("server1 restarts from it and uses it", only(&[], &[]), term)
+        .stage("server1 restarts from its snapshot, and uses the configuration in it", only(&[], &[]), term)
         .settings(|settings| {
             settings.faults.crashes(1).restarts(1);
         })
@@ -245,11 +249,11 @@ fn a_committed_joint_is_no_result<D: Reconfigurable + Default>(
         let term = latest_term::<D::Server>(&entered.view());
         let between = knows::<D::Server>(S3, &change).and(&none_has::<D::Server>(&rest, &after));
         let stage =
-            script.stage("server3 knows C_old,new to be committed, perhaps", only(&[S1, S3], &[S1]), term);
+            script.stage("server3 knows C_old,new to be committed (optional)", only(&[S1, S3], &[S1]), term);
         let stage = stage.max_depth(entered.depth() + 8).situation(between);
         let Some(between) = stage.from(&without_pending(&entered))? else { continue };
 
-        let stage = script.stage("server3 is elected, perhaps", only(&rest, &[S3]), term + 1);
+        let stage = script.stage("server3 is elected (optional)", only(&rest, &[S3]), term + 1);
         let Some(led) = stage.situation(leads::<D::Server>(S3)).from(&without_pending(&between))? else {
             continue;
         };
@@ -328,11 +332,16 @@ pub(crate) fn a_snapshot_undoes_a_change<D: Reconfigurable + Default>(
     let alone = script.change_begun(S1, &[S4, S5], &change, &ready)?;
     let other = script.elect("server2 is leader", S2, &[S2, S3], &without_pending(&alone))?;
     let net = only(&[S2, S3, C1], &[S2, C1]);
-    let wrote = script.reach("server2's snapshot covers that index", net, client_done(C1), &other)?;
+    let wrote = script.reach(
+        "server2's snapshot covers the index of the uncommitted configuration",
+        net,
+        client_done(C1),
+        &other,
+    )?;
     let net = only(&[S1, S2], &[S2]);
     let replaced = snapshot_replaced::<D::Server>(S1).and(&none_has::<D::Server>(&[S1], &change));
     let replaced = replaced.and(&follows::<D::Server>(S1)).and(&has_log_of::<D::Server>(S1, S2));
-    let undone = script.reach("server1 gets it", net, replaced, &without_pending(&wrote))?;
+    let undone = script.reach("server1 gets the snapshot", net, replaced, &without_pending(&wrote))?;
     let term = latest_term::<D::Server>(&undone.view());
     let undone = without_pending(&undone);
     script
@@ -358,19 +367,19 @@ pub(crate) fn one_change_at_a_time<D: Reconfigurable + Default>(
     let entered = script.change_begun(S1, &[S4], &first, &ready)?;
     let term = latest_term::<D::Server>(&entered.view());
     script
-        .stage("the second waits for it", only(&[S1, A1, A2], &[S1, A1, A2]), term)
+        .stage("the second change waits for the first", only(&[S1, A1, A2], &[S1, A1, A2]), term)
         .invariant(uses::<D::Server>(S1, &first))
         .bounded(FAR)
         .from(&entered)?;
     a_change_that_is_found(&mut script, &first, &entered)?;
     let net = only(&[S1, S2, S4, A1], &[S1, A1]);
-    let told = script.reach("the first is over", net, client_done(A1), &entered)?;
+    let told = script.reach("the first change completes", net, client_done(A1), &entered)?;
     let net = only(&[S1, S2, S4, A2], &[S1, A2]);
     let told = script.reach("there is another learner", net, client_has_results(A2, 1), &told)?;
     let net = only(&[S1, S2, S4, A2], &[S1, A2]);
-    let again = script.reach("the second begins", net, has::<D::Server>(S1, &second), &told)?;
+    let again = script.reach("the second change begins", net, has::<D::Server>(S1, &second), &told)?;
     let net = only(&[S1, S2, S4, A2], &[S1, A2]);
-    let done = script.reach("the second is over", net, client_done(A2), &again)?;
+    let done = script.reach("the second change completes", net, client_done(A2), &again)?;
     script.some("both at once", only(&[S1, S2, S4, A1, A2], &[S1, A1, A2]), 60_000, &ready)?;
 
     super::whole::TWO_ADMINISTRATORS.search::<D>(search)?;
@@ -407,8 +416,7 @@ fn requests_once<D: Reconfigurable + Default>(
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2], &start)?;
     let net = || only(&[S1, S2, A1], &[S1, A1]);
-    // Shown as "the learner is removed".
-    let done = script.reach("the learner is forgotten", net(), clients_done(), &ready)?;
+    let done = script.reach("the learner is removed", net(), clients_done(), &ready)?;
     let term = latest_term::<D::Server>(&done.view());
     script
         .stage("old requests change nothing", net(), term)
@@ -554,7 +562,7 @@ fn diverge<D: Reconfigurable + Default>(
     let begun = has::<D::Server>(S2, &joint(plan.old, second));
     let begun = script.reach("server2 begins another change", only(&with_admin, &[S2, A2]), begun, &other)?;
     let moved = knows::<D::Server>(S2, &settled(second));
-    let moved = script.reach("server2 finishes it", only(&with_admin, &[S2, A2]), moved, &begun)?;
+    let moved = script.reach("server2 finishes its change", only(&with_admin, &[S2, A2]), moved, &begun)?;
     let with_client = [plan.with_second, &[C2]].concat();
     let wrote = script.reach(
         "server2's group executes a command",
@@ -589,7 +597,9 @@ fn commits_in_its_term<N: Node + Inspect>(server: Address) -> Predicate {
 
 /// server1 does not lead in a term after `term`.
 fn stays_first<N: Node + Inspect>(term: u64) -> Predicate {
-    about(S1, format!("server1 is in no term after {term}"), move |node: &N| node.current_term() <= term)
+    about(S1, format!("the term of server1 does not rise above {term}"), move |node: &N| {
+        node.current_term() <= term
+    })
 }
 
 /// One server is added, one removed.
@@ -665,7 +675,7 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
         [("from the start", &start), ("from the learner", ready.state()), ("from the change", moved.state())]
     {
         search
-            .stage(&format!("random paths {name}"))
+            .stage(&format!("random walks {name}"))
             .settings(|settings| {
                 settings.faults.crashes(1).restarts(1);
             })

@@ -100,14 +100,14 @@ pub(crate) fn the_leader_leaves<D: Reconfigurable + Default>(
         .invariant(follows::<D::Server>(S1))
         .bounded(FAR)
         .from(&gone)?;
-    let next = script.lead("another leads", S2, &[S2, S4], &without_pending(&gone))?;
+    let next = script.lead("another server becomes leader", S2, &[S2, S4], &without_pending(&gone))?;
     let net = only(&[S2, S4, C1], &[S2, C1]);
     let done = script.reach("the new leader executes commands", net, client_done(C1), &next)?;
 
     // Before C_new is committed, server1 may have to win again, with the others' votes and without its own.
     let heard = without_pending(&left);
     let higher = script
-        .stage("server2 stands for election without success", only(&[S1, S2], &[S2]), term + 1)
+        .stage("server2 starts an election and loses", only(&[S1, S2], &[S2]), term + 1)
         .goal(follows::<D::Server>(S1).and(&leads::<D::Server>(S2).not()))
         .from(&heard)?;
     let again = script.elect("server1 wins once more", S1, &[S1, S2, S3], &without_pending(&higher))?;
@@ -154,7 +154,7 @@ pub(crate) fn the_whole_group_is_replaced<D: Reconfigurable + Default>(
         &next,
     )?;
     script.some(
-        "whatever both groups do",
+        "explore whatever both groups do",
         only(&[S1, S2, S4, S5, S6], &[S4]),
         50_000,
         &without_pending(&next),
@@ -206,8 +206,7 @@ fn a_change_deposes_nobody<N: Node + Inspect>(
     let term = latest_term::<N>(&begun.view());
     let stage = script.stage("a timer of server1 fires", only(&[], &[S1]), term);
     let leads =
-        // Shown as "starting a membership change does not make the leader fail check-quorum".
-        leads::<N>(S1).named("a leader that a majority has answered still leads when a change begins");
+        leads::<N>(S1).named("starting a membership change does not make the leader fail check-quorum");
     stage.invariant(leads).max_depth(begun.depth() + 1).bounded(1_000).from(&begun).map(drop)
 }
 
@@ -236,17 +235,21 @@ pub(crate) fn voters_become_learners<D: Reconfigurable + Default>(
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 leads", S1, &[S1, S2], &start)?;
     let net = only(&[S1, S2, A1], &[S1, A1]);
-    let entered = script.reach("C_old,new is in its log", net, has::<D::Server>(S1, &change), &led)?;
+    let entered =
+        script.reach("C_old,new is in the log of server1", net, has::<D::Server>(S1, &change), &led)?;
     let term = latest_term::<D::Server>(&entered.view());
     script
-        // Shown as "server1 alone cannot commit it".
-        .stage("server1 is not enough for it", only(&[S1, A1], &[S1, A1]), term)
+        .stage("server1 alone cannot commit it", only(&[S1, A1], &[S1, A1]), term)
         .invariant(knows::<D::Server>(S1, &change).not().named("the old voters count until C_new"))
         .bounded(FAR)
         .from(&without_pending(&entered))?;
     let net = only(&[S1, S2], &[S1]);
-    let committed =
-        script.reach("with server2 it is committed", net, knows::<D::Server>(S1, &change), &entered)?;
+    let committed = script.reach(
+        "C_old,new is committed with server2",
+        net,
+        knows::<D::Server>(S1, &change),
+        &entered,
+    )?;
     let learners = has_learner::<D::Server>(S1, S2).and(&has_learner::<D::Server>(S1, S3));
     let left = knows::<D::Server>(S1, &after).and(&learners);
     let net = only(&[S1, A1], &[S1, A1]);
@@ -256,7 +259,7 @@ pub(crate) fn voters_become_learners<D: Reconfigurable + Default>(
     let net = only(&OLD, &[S1]);
     let followed = script.reach("the others follow", net, still, &alone)?;
     script
-        .stage("learners no longer stand for election", only(&OLD, &[S2, S3]), term + 1)
+        .stage("learners no longer start elections", only(&OLD, &[S2, S3]), term + 1)
         .invariant(follows::<D::Server>(S2).or(&knows::<D::Server>(S2, &after).not()))
         .bounded(50_000)
         .from(&followed)?;
@@ -280,7 +283,7 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let term = latest_term::<D::Server>(&entered.view());
     let joined = leads_after::<D::Server>(S4, term).and(&none_has::<D::Server>(&[S4], &after));
     let handed = script
-        .stage("server4, which joins, leads in between", only(&[S1, S2, S4, A2], &[S1, A2]), term + 1)
+        .stage("server4, which joins, leads during the change", only(&[S1, S2, S4, A2], &[S1, A2]), term + 1)
         .goal(joined)
         .from(&entered)?;
     let handed = script.all_follow(S4, &[S3, S2], &handed)?;
@@ -293,7 +296,12 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let committed = knows::<D::Server>(S1, &change);
     let meanwhile = script.reach("C_old,new is committed during a transfer", net, committed, &asked)?;
     let net = only(&OLD, &[S1]);
-    script.reach("the change continues after it", net, is_committed::<D::Server>(S2, &after), &meanwhile)?;
+    script.reach(
+        "the change continues after the transfer",
+        net,
+        is_committed::<D::Server>(S2, &after),
+        &meanwhile,
+    )?;
     a_successor_is_demoted::<D>(search.forget_properties())?;
 
     super::whole::TRANSFER.search::<D>(search)?;
@@ -311,8 +319,11 @@ fn a_successor_is_demoted<D: Reconfigurable + Default>(search: &mut SearchTest) 
     let ready = script.reach("server2 is up to date", only(&[S1, S2], &[S1]), ready, &led)?;
     let (asked, term) = (deliver_all(&ready, A2, S1)?, latest_term::<D::Server>(&ready.view()));
     // A leader may step down as soon as it hands over.
-    let stage =
-        script.stage("server2 becomes a learner instead, perhaps", only(&[S1, S2, A1], &[S1, A1]), term);
+    let stage = script.stage(
+        "on another path, server2 becomes a learner, if it can",
+        only(&[S1, S2, A1], &[S1, A1]),
+        term,
+    );
     let Some(demoted) = stage.situation(knows::<D::Server>(S2, &settled(&[S1]))).from(&asked)? else {
         return Ok(());
     };

@@ -43,8 +43,12 @@ pub(crate) fn a_change_commits<D: Reconfigurable + Default>(
         .from(&without_pending(&told))?;
     let net = only(&[S1, S2, S4, C1], &[S1, C1]);
     let done = script.reach("three of four execute commands", net, client_done(C1), &told)?;
-    // Shown as "other orders of the next events".
-    script.some("around it", only(&[S1, S2, S3, S4, A1, C1], &[S1]), 60_000, &entered)?;
+    script.some(
+        "other orders of the next events",
+        only(&[S1, S2, S3, S4, A1, C1], &[S1]),
+        60_000,
+        &entered,
+    )?;
 
     gaps::commands_around_a_change::<D>(search)?;
     Ok(done)
@@ -117,14 +121,14 @@ pub(crate) fn the_old_majority_is_over<D: Reconfigurable + Default>(
         script.reach("C_old,new is on the old majority", net, has::<D::Server>(S1, &change), &begun)?;
     let term = latest_term::<D::Server>(&stored.view());
     script
-        .stage("the old majority alone does not commit it", only(&[S1, S2, S3, C1], &[S3, C1]), term)
+        .stage("the old majority alone does not commit C_old,new", only(&[S1, S2, S3, C1], &[S3, C1]), term)
         .invariant(knows::<D::Server>(S3, &change).not().named("the old majority is not enough"))
         .invariant(client_done(C1).not().named("client1 is not answered"))
         .bounded(FAR)
         .from(&stored)?;
     let net = only(&[S1, S3, S4], &[S3]);
     let entered =
-        script.reach("the new majority has it, too", net, knows::<D::Server>(S3, &change), &stored)?;
+        script.reach("the new majority has C_old,new, too", net, knows::<D::Server>(S3, &change), &stored)?;
     let net = only(&[S3, S4], &[S3]);
     let moved =
         script.reach("the new majority commits C_new", net, knows::<D::Server>(S3, &after), &entered)?;
@@ -178,21 +182,35 @@ pub(crate) fn candidates_need_their_configuration<D: Reconfigurable + Default>(
             .bounded(FAR)
             .from(&without_pending(from))?;
     }
-    script.elect("alone: server2 wins as before", S2, &[S2, S3], &without_pending(&alone))?;
-    script.elect("on two: server2 wins with both majorities", S2, &[S2, S3, S4], &without_pending(&two))?;
     script.elect(
-        "committed: server4 wins with both majorities",
+        "while only server1 has C_old,new, server2 wins with the old majority",
+        S2,
+        &[S2, S3],
+        &without_pending(&alone),
+    )?;
+    script.elect(
+        "once it has C_old,new, server2 wins with both majorities",
+        S2,
+        &[S2, S3, S4],
+        &without_pending(&two),
+    )?;
+    script.elect(
+        "once C_old,new is committed, server4 wins with both majorities",
         S4,
         &[S2, S3, S4],
         &without_pending(&stored),
     )?;
-    let last =
-        script.elect("left: server4 wins with the new majority", S4, &[S4, S5], &without_pending(&left))?;
+    let last = script.elect(
+        "under C_new, server4 wins with the new majority",
+        S4,
+        &[S4, S5],
+        &without_pending(&left),
+    )?;
     for (name, from) in [
-        ("any messages: C_old,new is on server1", &alone),
-        ("any messages: C_old,new is on server2", &two),
-        ("any messages: C_old,new is committed", &stored),
-        ("any messages: C_new is on server4 and server5", &left),
+        ("all orders of messages after C_old,new is on server1", &alone),
+        ("all orders of messages after C_old,new is on server2", &two),
+        ("all orders of messages after C_old,new is committed", &stored),
+        ("all orders of messages after C_new is on server4 and server5", &left),
     ] {
         script.stage(name, only(&rest, &rest), term + 1).bounded(50_000).from(from)?;
     }
@@ -215,25 +233,28 @@ pub(crate) fn learners_do_not_count<D: Reconfigurable + Default>(
     let stored = script.reach("the learners have a command", net(), stored, &ready)?;
     let term = latest_term::<D::Server>(&stored.view());
     script
-        .stage("the command is not committed with them", net(), term)
+        .stage("the learners do not suffice to commit the command", net(), term)
         .invariant(client_done(C1).not().named("one of three is not a majority"))
         .bounded(FAR)
         .from(&ready)?;
     script
-        .stage("learners do not stand for election", only(&[S1, S4, S5], &[S4, S5]), term + 1)
+        .stage("learners do not start elections", only(&[S1, S4, S5], &[S4, S5]), term + 1)
         .invariant(follows::<D::Server>(S4))
         .invariant(follows::<D::Server>(S5))
         .bounded(FAR)
         .from(&stored)?;
     let stored = without_pending(&stored);
     script
-        .stage("their votes do not count", only(&[S2, S4, S5], &[S2]), term + 1)
-        // Shown as "a candidate with the votes of only one of three voters is not elected".
-        .invariant(leads::<D::Server>(S2).not().named("one of three does not win"))
+        .stage("the votes of learners do not count", only(&[S2, S4, S5], &[S2]), term + 1)
+        .invariant(
+            leads::<D::Server>(S2)
+                .not()
+                .named("a candidate with the votes of only one of three voters is not elected"),
+        )
         .bounded(FAR)
         .from(&ready)?;
     let voter = only(&[S1, S2, S4, S5, C1], &[S1, C1]);
-    script.reach("with another voter it is committed", voter, client_done(C1), &stored)
+    script.reach("the command is committed with a second voter", voter, client_done(C1), &stored)
 }
 
 fn all_have_command<D: Reconfigurable>(servers: &[Address]) -> framework::testing::Predicate {
@@ -272,13 +293,16 @@ fn needed_without_knowing<D: Reconfigurable + Default>(
     let moved = script.reach(&name, net, moved, &ready)?;
     let term = latest_term::<D::Server>(&moved.view());
     script
-        // Shown as "a server whose log lists it as a learner does not start an election".
-        .stage("a learner by its own log does not stand", only(&[S3], &[S3]), term + 1)
+        .stage(
+            "a server whose log lists it as a learner does not start an election",
+            only(&[S3], &[S3]),
+            term + 1,
+        )
         .invariant(follows::<D::Server>(S3))
         .bounded(FAR)
         .from(&moved)?;
     script
-        .stage("its log is needed for the next commit", only(&[S1, C1], &[S1, C1]), term)
+        .stage("the next commit needs the log of server3", only(&[S1, C1], &[S1, C1]), term)
         .invariant(client_done(C1).not().named("one of three is not a majority"))
         // A leader may append every request that arrives, and then its log grows without end.
         .max_depth(moved.depth() + 30)
@@ -295,7 +319,7 @@ fn needed_without_knowing<D: Reconfigurable + Default>(
     let net = only(&[S2, S3], &[S2]);
     let told = script.reach("server3 learns of the change", net, knows::<D::Server>(S3, &after), &next)?;
     let net = only(&[S2, S3, C1], &[S2, C1]);
-    script.reach("and counts", net, client_done(C1), &told)
+    script.reach("server3 counts for a commit", net, client_done(C1), &told)
 }
 
 /// A voter is added only when it has the committed entries.
@@ -314,15 +338,19 @@ pub(crate) fn catch_up_first<D: Reconfigurable + Default>(
     let added = script.reach("server4 is a learner without any messages", net, added, &led)?;
     let term = latest_term::<D::Server>(&added.view());
     script
-        .stage("it does not become a voter", only(&[S1, S2, A1], &[S1, A1]), term)
+        .stage("server4 does not become a voter while it lags", only(&[S1, S2, A1], &[S1, A1]), term)
         .invariant(has_joint::<D::Server>(S1).not().named("server4 has to catch up first"))
         .bounded(FAR)
         .from(&added)?;
     let net = only(&[S1, S4, A1], &[S1, A1]);
-    let caught = script.reach("it catches up", net, has_log_of::<D::Server>(S4, S1), &added)?;
+    let caught = script.reach("server4 catches up", net, has_log_of::<D::Server>(S4, S1), &added)?;
     let net = only(&[S1, S2, S4, A1], &[S1, A1]);
-    let done =
-        script.reach("then it becomes a voter", net, all_have::<D::Server>(&[S1, S4], &change), &caught)?;
+    let done = script.reach(
+        "server4 becomes a voter once it has caught up",
+        net,
+        all_have::<D::Server>(&[S1, S4], &change),
+        &caught,
+    )?;
 
     gaps::a_first_voter_returns::<D>(search)?;
     gaps::a_lagging_voter_stays::<D>(search)?;
@@ -353,18 +381,22 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
     let wrote = script.reach("server2 executes a command", net, client_done(C1), &other)?;
     script
         .stage("the new majority answers no read", only(&[S1, S4, S5, C2], &[S1, C2]), term + 1)
-        // Shown as "a read must be confirmed by a majority of the old voters".
-        .invariant(unanswered("a read without the old majority may be an old one", "old voters {1,2,3}"))
+        .invariant(unanswered(
+            "a read must be confirmed by a majority of the old voters",
+            "old voters {1,2,3}",
+        ))
         .bounded(FAR)
         .from(&wrote)?;
     script
         .stage("the old majority answers no read", only(&[S1, S2, S3, C2], &[S1, C2]), term)
-        // Shown as "a read must be confirmed by a majority of the new voters".
-        .invariant(unanswered("a read without the new majority may be an old one", "new voters {1,4,5}"))
+        .invariant(unanswered(
+            "a read must be confirmed by a majority of the new voters",
+            "new voters {1,4,5}",
+        ))
         .bounded(FAR)
         .from(&without_pending(&split))?;
     let net = only(&[S1, S2, S4, C2], &[S1, C2]);
-    let done = script.reach("both together answer it", net, client_done(C2), &split)?;
+    let done = script.reach("both majorities together confirm the read", net, client_done(C2), &split)?;
 
     super::whole::READS.search::<D>(search)?;
     Ok(done)

@@ -202,8 +202,11 @@ pub(crate) fn one_of_two_is_exchanged<D: Reconfigurable + Default>(
     let stored = all_have::<D::Server>(&[S2, S3], &change).and(&uses::<D::Server>(S2, &change));
     let stored = script.reach("all have C_old,new", all(), stored, &entered)?;
     let term = latest_term::<D::Server>(&stored.view());
-    script.stage("the next term", only(&[S1, S2, S3], &[S2, S3]), term + 1).bounded(150_000).from(&stored)?;
-    let next = script.elect("the server that leaves leads in between", S2, &[S1, S2, S3], &stored)?;
+    script
+        .stage("every order of events in the next term", only(&[S1, S2, S3], &[S2, S3]), term + 1)
+        .bounded(150_000)
+        .from(&stored)?;
+    let next = script.elect("the server that leaves leads during the change", S2, &[S1, S2, S3], &stored)?;
     script.reach(
         "server2 finishes the change",
         only(&[S1, S2, S3], &[S2]),

@@ -109,7 +109,7 @@ fn stage<'a, D: Reconfigurable + Default>(
     nodes: &[Address],
     timers: &[Address],
 ) -> Stage<'a, Aimless> {
-    let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, timers));
+    let stage = search.stage(&format!("{name} (optional)")).delivery(only(nodes, timers));
     let stage = stage.prune(term_above::<D::Server>(2)).prune(too_many_timers());
     stage.step_invariant(lease_reads_are_current::<D>())
 }

@@ -53,8 +53,10 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
         .from(&x)?;
     let x = reach(search, "client1 is answered by server1 and server2", net, client_done(C1), &x)?;
     // A follower may learn what is chosen together with the next command.
-    let knows =
-        search.stage("server2 knows it, perhaps").delivery(only(net.0, net.1)).max_depth(x.depth() + EVENTS);
+    let knows = search
+        .stage("server2 knows it (optional)")
+        .delivery(only(net.0, net.1))
+        .max_depth(x.depth() + EVENTS);
     let x = knows.perhaps(knows_chosen::<D::Server>(S2, C1, 1)).from(&x)?.unwrap_or(x);
     executed_last::<D>(search, &x)?;
     let restarted = crash_and_restart(&x, S2)?;
@@ -65,7 +67,7 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
 /// `server3` leads, and is the last to execute x. It crashes when it has told another server to forget x.
 fn executed_last<D: Design>(search: &mut SearchTest, x: &State) -> Result<(), Failed> {
     let stage =
-        search.stage("server3 leads, and server2 forgets x, perhaps").delivery(only(&[S1, S2, S3], &[S3]));
+        search.stage("server3 leads, and server2 forgets x (optional)").delivery(only(&[S1, S2, S3], &[S3]));
     let stage = stage.max_depth(x.depth() + 13).perhaps(has_cleared::<D>(S2)).keep(200);
     let Some(cleared) = stage.from(&without_pending(x))? else { return Ok(()) };
     let stage = search.stage("server3 crashes then").delivery(only(&[], &[])).settings(crashes(&[S3], 1));

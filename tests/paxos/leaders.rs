@@ -26,7 +26,7 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let net = only(&[S1, S2, S3, S4, S5], &[]);
     search.stage("messages of the first leader arrive late").delivery(net).bounded(200_000).from(&y)?;
     let net = only(&[S2, S3, S4], &[S2, S4]);
-    search.stage("whatever servers 2 to 4 find").delivery(net).bounded(200_000).from(&y)?;
+    search.stage("explore whatever servers 2 to 4 find").delivery(net).bounded(200_000).from(&y)?;
     let middle = [S2, S3, S4, C3];
     let z = lead::<D>(search, "server2 leads and has z", (&middle, &[S2, C3]), (S2, C3), &y)?;
     let name = "client3 is answered by servers 2 to 4";
@@ -39,7 +39,7 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
 
 /// `server1` leads again and proposes y, which only `server5` has. Then it hears that `server2` has accepted its earlier proposal.
 fn old_acceptance<D: Design + Default>(search: &mut SearchTest, from: &Reached) -> Result<(), Failed> {
-    let stage = search.stage("server1 leads again and has y, perhaps").delivery(only(&[S1, S4, S5], &[S1]));
+    let stage = search.stage("server1 leads again and has y (optional)").delivery(only(&[S1, S4, S5], &[S1]));
     let leads =
         Predicate::holds("server1 leads", |view| view.node::<D::Server>(S1).is_some_and(Inspect::leads));
     let Some(again) = stage.perhaps(leads.and(&has_command::<D::Server>(S1, C2, 1))).from(from)? else {
@@ -61,13 +61,13 @@ pub(crate) fn holes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let x = lead::<D>(search, "server1 has the first command", (&[S1, S2, C1], &[S1, C1]), (S1, C1), &start)?;
     // A leader that proposes one command at a time leaves no holes.
     let hole = search
-        .stage("server3 has the second command alone, perhaps")
+        .stage("server3 has the second command alone (optional)")
         .delivery(only(&[S1, S3, C2], &[C2]))
         .perhaps(has_hole::<D::Server>(S3))
         .from(&x)?;
     let from = hole.as_ref().map_or(x.states(), Starts::states);
     let net = only(&[S2, S3, C1, C2], &[S3]);
-    search.stage("whatever server3 finds").delivery(net).bounded(200_000).from(from)?;
+    search.stage("explore whatever server3 finds").delivery(net).bounded(200_000).from(from)?;
     let rest = [S2, S3, C2];
     let y = reach(
         search,

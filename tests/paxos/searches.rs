@@ -52,8 +52,7 @@ fn two_of<D: Design + Default>(search: &mut SearchTest, count: u16, enough: &str
             .stage(name)
             .delivery(only(&[S1, S2, C1], &[S1, S2, C1]))
             .invariant(none_decided())
-            // Shown as "a minority cannot choose a command".
-            .invariant(chosen_somewhere::<D::Server>().not().named("two servers choose nothing"))
+            .invariant(chosen_somewhere::<D::Server>().not().named("a minority cannot choose a command"))
             .bounded(150_000)
             .from(from)?;
     }
@@ -73,7 +72,7 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
     let name = "client2 is answered by server3 and server1";
     reach(search, name, (&[S1, S3, C2], &[S3, C2]), client_done(C2), &x)?;
     let net = only(&[S2, S3, C2], &[S2, S3, C2]);
-    search.stage("whatever server2 and server3 do").delivery(net).bounded(200_000).from(&x)?;
+    search.stage("explore whatever server2 and server3 do").delivery(net).bounded(200_000).from(&x)?;
     // Messages of the first leader meet those of the second.
     let net = only(&[S1, S2, S3, C1, C2], &[S2]);
     search.stage("all messages arrive again").delivery(net).bounded(200_000).from(&done)?;
@@ -82,8 +81,7 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
 }
 
 pub(crate) fn has_cleared<D: Design>(server: Address) -> Predicate {
-    // Shown as "{server} has garbage-collected a slot".
-    Predicate::holds(format!("{server} has forgotten a slot"), move |view| {
+    Predicate::holds(format!("{server} has garbage-collected a slot"), move |view| {
         view.node::<D::Server>(server).is_some_and(|node| node.first_non_cleared() > 1)
     })
 }
@@ -93,7 +91,7 @@ fn old_answers<D: Design>(search: &mut SearchTest, start: &State) -> Result<(), 
     let all: (&[Address], &[Address]) = (&[S1, S2, S3, C1], &[S1, C1]);
     let x = lead::<D>(search, "server1 leads all servers", all, (S1, C1), start)?;
     let x = reach(search, "client1 is answered", all, client_done(C1), &deliver_all(&x, S1, S2)?)?;
-    let stage = search.stage("server1 forgets the command, perhaps").delivery(only(&[S1, S2, S3], &[S1]));
+    let stage = search.stage("server1 forgets the command (optional)").delivery(only(&[S1, S2, S3], &[S1]));
     let Some(cleared) = stage.max_depth(x.depth() + 12).perhaps(has_cleared::<D>(S1)).from(&x)? else {
         return Ok(());
     };
@@ -116,8 +114,8 @@ fn random<D: Design + Default>(
     let among: &[Address] = if servers == 3 { &[S1, S2, C1] } else { &[S1, S4, S5, C1] };
     let has = lead::<D>(search, "server1 leads", (among, &[S1, C1]), (S1, C1), &start)?;
     let done = reach(search, "a client is answered", (among, &[S1, C1]), client_has_results(C1, 1), &has)?;
-    search.stage("random paths from the start").random(probes).max_depth(250).from(&start)?;
-    search.stage("random paths from the first answer").random(probes).max_depth(250).from(&done)?;
+    search.stage("random walks from the start").random(probes).max_depth(250).from(&start)?;
+    search.stage("random walks from the first answer").random(probes).max_depth(250).from(&done)?;
     Ok(done)
 }
 
@@ -135,6 +133,10 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let start = setup.start(search)?;
     let goal = with_standstill::<D::Server>(clients_done());
     let done = search.stage("the client is done").goal(goal).breadth_first_to(EVENTS).from(&start)?;
-    search.stage("every state until then").prune(clients_done()).bounded(50_000).from(&start)?;
+    search
+        .stage("every order of events until the clients are done")
+        .prune(clients_done())
+        .bounded(50_000)
+        .from(&start)?;
     Ok(done)
 }

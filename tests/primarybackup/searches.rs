@@ -115,7 +115,11 @@ fn t16<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
     let start = start::<D>(search, 1, [put_append_get_workload()])?;
     search.invariant(results_ok());
     let done = search.stage("the client is done").goal(clients_done()).from(&start)?;
-    search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
+    search
+        .stage("every order of events until the clients are done")
+        .prune(clients_done())
+        .exhaust()
+        .from(&start)?;
     Ok(done)
 }
 
@@ -135,7 +139,7 @@ fn t17<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .prune(view_above::<D::ViewServer>(3))
         .bounded(200_000)
         .from(&begun)?;
-    search.stage("random paths").prune(clients_done()).random(500).max_depth(300).from(&begun)?;
+    search.stage("random walks").prune(clients_done()).random(500).max_depth(300).from(&begun)?;
     Ok(done)
 }
 
@@ -192,9 +196,10 @@ fn t18<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
     // The messages of the first command are lost.
     let (only_second, answers) = deliver(&at_primary, &forwarded[1], S1)?;
     let (only_second, _) = deliver(&only_second, &answers, C1)?;
-    for (name, from) in
-        [("what can follow", &reversed), ("what can follow if the first messages are lost", &only_second)]
-    {
+    for (name, from) in [
+        ("explore what can follow", &reversed),
+        ("explore what can follow if the first messages are lost", &only_second),
+    ] {
         settled(search, name, &clients).prune(clients_done()).bounded(150_000).from(from)?;
         let name = format!("{name}, also in the next view");
         let stage = search.stage(&name).prune(clients_done()).prune(view_above::<D::ViewServer>(3));
@@ -226,9 +231,10 @@ fn t19<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .delivery(only(&[VIEW_SERVER, S2, C2], &[C2]))
         .goal(clients_done())
         .from(&backup_alone)?;
-    for (name, from) in
-        [("what can follow the first failure", &first), ("what can follow the second failure", &backup_alone)]
-    {
+    for (name, from) in [
+        ("explore what can follow the first failure", &first),
+        ("explore what can follow the second failure", &backup_alone),
+    ] {
         search.stage(name).prune(clients_done()).bounded(100_000).from(from)?;
     }
     // The same, but the response of client1 is lost, so that it asks the next primary.
@@ -258,13 +264,13 @@ fn t20<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .bounded(200_000)
         .from(&begun)?;
     search
-        .stage("random paths from the beginning")
+        .stage("random walks from the beginning")
         .prune(clients_done())
         .random(500)
         .max_depth(500)
         .from(&start)?;
     search
-        .stage("random paths from the second view")
+        .stage("random walks from the second view")
         .prune(clients_done())
         .random(500)
         .max_depth(500)

@@ -139,8 +139,8 @@ fn t11<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .or_states(100_000)
         .from(&left)?;
     for (name, from) in [
-        ("what can follow the first configuration", &ready),
-        ("what can follow when they have moved", &moved),
+        ("explore what can follow the first configuration", &ready),
+        ("explore what can follow when they have moved", &moved),
     ] {
         search.stage(name).prune(clients_done()).bounded(100_000).from(from)?;
     }
@@ -174,9 +174,10 @@ fn t12<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
     let left = asked(search, ALONE, 2..=3, &first)?;
     let moved = begun::<D, _>(search, 3, &[S11, S21], &left)?;
     search.stage("client2 is done, after the movement").goal(clients_done()).from(&moved)?;
-    for (name, from) in
-        [("what can follow while the shards move", &left), ("what can follow when they have moved", &moved)]
-    {
+    for (name, from) in [
+        ("explore what can follow while the shards move", &left),
+        ("explore what can follow when they have moved", &moved),
+    ] {
         search.stage(name).prune(clients_done()).bounded(100_000).from(from)?;
     }
     Ok(second)
@@ -196,7 +197,7 @@ fn racing() -> [KvWorkload; 2] {
 fn random<D: Design>(search: &mut SearchTest, layout: Layout, probes: u64) -> Result<Reached, Failed> {
     let commands = handover(layout).into_iter().chain([layout.join(1)]);
     let start = begin::<D>(search, layout, commands, racing())?;
-    search.stage("random paths").prune(clients_done()).random(probes).max_depth(600).from(&start)?;
+    search.stage("random walks").prune(clients_done()).random(probes).max_depth(600).from(&start)?;
     // A store that never answers makes no mistakes.
     let start = begin::<D>(search, ALONE, handover(ALONE), racing())?;
     let joined = asked(search, ALONE, 1..=1, &start)?;

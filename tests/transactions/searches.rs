@@ -144,8 +144,8 @@ fn t09<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
     let left = asked(search, ALONE, 5..=5, &written)?;
     let done = search.stage("the client has read").goal(clients_done()).from(&left)?;
     for (name, from) in [
-        ("what can follow when the shards are divided", &ready),
-        ("what can follow while the shards move", &left),
+        ("explore what can follow when the shards are divided", &ready),
+        ("explore what can follow while the shards move", &left),
     ] {
         search.stage(name).prune(clients_done()).bounded(100_000).from(from)?;
     }
@@ -168,9 +168,10 @@ fn t10<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .delivery(only(&[M1, S11, S21, C2], &[C2, S11, S21]))
         .goal(client_done(C2))
         .from(&left)?;
-    for (name, from) in
-        [("what can follow without a movement", &written), ("what can follow while the shards move", &left)]
-    {
+    for (name, from) in [
+        ("explore what can follow without a movement", &written),
+        ("explore what can follow while the shards move", &left),
+    ] {
         search.stage(name).prune(client_done(C2)).bounded(100_000).from(from)?;
     }
     Ok(done)
@@ -188,7 +189,7 @@ fn racing() -> [StoreWorkload; 3] {
 /// Random paths while groups join and leave.
 fn random<D: Design>(search: &mut SearchTest, layout: Layout, probes: u64) -> Result<Reached, Failed> {
     let start = begin::<D>(search, layout, orders(layout), racing())?;
-    search.stage("random paths").prune(clients_done()).random(probes).max_depth(600).from(&start)?;
+    search.stage("random walks").prune(clients_done()).random(probes).max_depth(600).from(&start)?;
     // A store that never answers makes no mistakes.
     let start = begin::<D>(search, ALONE, orders(ALONE), racing())?;
     let ready = divided::<D>(search, &start)?;
@@ -302,7 +303,6 @@ fn outcome_is_pending<D: Design>(search: &mut SearchTest, groups: &[u16]) -> Res
         .delivery(only(&nodes, &[S11, S21, C2]))
         .goal(client_done(C2))
         .from(&written)?;
-    // Shown as "explore the earlier states".
-    search.stage("what can happen before").prune(client_done(C2)).bounded(100_000).from(&written)?;
+    search.stage("explore the earlier states").prune(client_done(C2)).bounded(100_000).from(&written)?;
     Ok(done)
 }

@@ -2,12 +2,30 @@
 
 use std::ffi::OsString;
 
-use clap::Command;
+use clap::{ArgMatches, Command};
 use shell::{Console, ExitCode};
 
 #[cfg(feature = "student")]
 use crate::student::{choose, submit, update, watch};
 use crate::{explore, export, show};
+
+type Run = fn(&ArgMatches, &mut Console<'_>) -> ExitCode;
+
+/// The definition of each command, and the function that runs it.
+const COMMANDS: &[(fn() -> Command, Run)] = &[
+    #[cfg(feature = "student")]
+    (watch::definition, watch::run),
+    (show::definition, show::run),
+    (export::definition, export::run),
+    (explore::explore_definition, point_to_labs),
+    (explore::replay_definition, explore::run_replay),
+    #[cfg(feature = "student")]
+    (submit::definition, submit::run),
+    #[cfg(feature = "student")]
+    (update::definition, update::run),
+    #[cfg(feature = "student")]
+    (choose::definition, choose::run),
+];
 
 /// Runs the command that the first argument names.
 pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
@@ -22,51 +40,27 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };
-    match matches.subcommand() {
-        Some(("show", matches)) => show::run(matches, console),
-        Some(("export", matches)) => export::run(matches, console),
-        Some(("replay", matches)) => explore::run_replay(matches, console),
-        #[cfg(feature = "student")]
-        Some(("submit", matches)) => submit::run(matches, console),
-        #[cfg(feature = "student")]
-        Some(("update", matches)) => update::run(matches, console),
-        #[cfg(feature = "student")]
-        Some(("choose", matches)) => choose::run(matches, console),
-        #[cfg(feature = "student")]
-        Some(("watch", matches)) => watch::run(matches, console),
-        _ => {
-            console.error(
-                "name the lab first: `cargo lab explore <lab> [options]`; `cargo lab list` lists them",
-            );
-            ExitCode::Usage
-        }
-    }
+    let (name, matches) = matches.subcommand().expect("a command is required");
+    let (_, run) =
+        COMMANDS.iter().find(|(definition, _)| definition().get_name() == name).expect("it is in the table");
+    run(matches, console)
+}
+
+/// Answers an `explore` without a lab.
+fn point_to_labs(_: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
+    console.error("name the lab first: `cargo lab explore <lab> [options]`; `cargo lab list` lists them");
+    ExitCode::Usage
 }
 
 /// The command line of these commands.
 pub fn definition() -> Command {
-    let commands = [
-        #[cfg(feature = "student")]
-        watch::definition(),
-        show::definition(),
-        export::definition(),
-        explore::explore_definition(),
-        explore::replay_definition(),
-        #[cfg(feature = "student")]
-        submit::definition(),
-        #[cfg(feature = "student")]
-        update::definition(),
-        #[cfg(feature = "student")]
-        choose::definition(),
-    ];
-
     Command::new("lab")
         .bin_name(shell::program())
         .no_binary_name(true)
         .max_term_width(100)
         .subcommand_required(true)
         .arg_required_else_help(true)
-        .subcommands(commands)
+        .subcommands(COMMANDS.iter().map(|(definition, _)| definition()))
 }
 
 #[cfg(test)]

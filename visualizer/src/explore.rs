@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
-use trace::TraceFile;
 
 use crate::live::{BRANCH_NOTE, Supervised};
 use crate::session::{Opened, explore, replay, replay_around};
@@ -79,7 +78,7 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
             return code;
         }
     };
-    let trace = match TraceFile::load(&console.trace_file(&path)) {
+    let trace = match crate::stored::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {
             console.error(error);

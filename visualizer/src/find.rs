@@ -163,7 +163,7 @@ impl Facts {
         let value = message.map(|message| message.value).or(timer.map(|timer| timer.value));
         Self {
             sentence,
-            fault: happened.fault.clone(),
+            fault: happened.fault.clone().map(String::from),
             kind: Some(kind.cloned().unwrap_or_else(|| model.label(step, LABEL_MAX))),
             outer_name: value.and_then(|value| label::outer_name(model.pool(), value)).map(str::to_owned),
             node: Some(model.address(node).to_owned()),

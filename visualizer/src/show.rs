@@ -86,7 +86,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return code;
         }
     };
-    let trace = match TraceFile::load(&console.trace_file(&path)) {
+    let trace = match crate::stored::load(&console.trace_file(&path)) {
         Ok(trace) => trace,
         Err(error) => {
             console.error(error);

@@ -11,6 +11,7 @@ use regex::Regex;
 use roxmltree::{Document, Node};
 use serde_json::Value;
 use trace::TraceFile;
+use trace::file::VerdictKind;
 
 const SEEDS: u64 = 48;
 
@@ -84,7 +85,7 @@ fn an_export_says_what_the_trace_lacks() {
     let (mut file, path) = (trace::sample::explained(), tempfile::NamedTempFile::new().unwrap());
     file.set_earlier(None);
     (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
-    file.verdict.kind = "time-up".to_owned();
+    file.verdict.kind = VerdictKind::TimeUp;
     file.steps.iter_mut().for_each(|step| step.truth.clone_from(&file.start.truth));
     serde_json::to_writer(&path, &file).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));

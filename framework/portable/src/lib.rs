@@ -1,15 +1,14 @@
 //! Text from other people's machines: the one reader for text files, and escaping for terminals. `output` has the rule for
-//! writing files, `os` the calls and [`counters`] the compiler flags that differ between platforms, and `titles` the names of
-//! properties as people see them.
+//! writing files, `os` the calls and [`counters`] the compiler flags that differ between platforms. [`formulas`] puts
+//! the names of combined predicates into words.
 
 pub mod counters;
 #[doc(hidden)]
+pub mod formulas;
 pub mod os;
 #[doc(hidden)]
 pub mod output;
 #[doc(hidden)]
-pub mod titles;
-
 use std::borrow::Cow;
 use std::path::Path;
 use std::{fs, io};

@@ -8,6 +8,7 @@ use std::time::Duration;
 use framework::testing::predicate::Unmet;
 use framework::testing::{HandlerFault, Outcome, SystemError};
 use framework::{Address, Drift};
+use tracefile::file::VerdictKind;
 
 use crate::clock::ClockRate;
 use crate::operations::Wait;
@@ -154,19 +155,24 @@ impl FailureKind {
     /// The name in machine-readable output: `violated`, `handler-panicked`, `handler-hung`, `not-serializable`,
     /// `predicate-panicked`, `time-up`, `waited`, `too-many-events`, `refused`, `bad-schedule`, `test-panicked`, `check-failed`.
     pub fn word(&self) -> &'static str {
+        self.verdict().word()
+    }
+
+    /// The kind of verdict, as traces store it.
+    pub fn verdict(&self) -> VerdictKind {
         match self {
-            Self::Violated { .. } => "violated",
-            Self::HandlerPanicked(_) => "handler-panicked",
-            Self::HandlerHung(_) => "handler-hung",
-            Self::NotSerializable(_) => "not-serializable",
-            Self::PredicatePanicked { .. } => "predicate-panicked",
-            Self::TimeUp { .. } => "time-up",
-            Self::Waited { .. } => "waited",
-            Self::TooManyEvents { .. } => "too-many-events",
-            Self::CheckFailed { .. } => "check-failed",
-            Self::Refused(_) => "refused",
-            Self::BadSchedule(_) => "bad-schedule",
-            Self::TestPanicked { .. } => "test-panicked",
+            Self::Violated { .. } => VerdictKind::Violated,
+            Self::HandlerPanicked(_) => VerdictKind::HandlerPanicked,
+            Self::HandlerHung(_) => VerdictKind::HandlerHung,
+            Self::NotSerializable(_) => VerdictKind::NotSerializable,
+            Self::PredicatePanicked { .. } => VerdictKind::PredicatePanicked,
+            Self::TimeUp { .. } => VerdictKind::TimeUp,
+            Self::Waited { .. } => VerdictKind::Waited,
+            Self::TooManyEvents { .. } => VerdictKind::TooManyEvents,
+            Self::CheckFailed { .. } => VerdictKind::CheckFailed,
+            Self::Refused(_) => VerdictKind::Refused,
+            Self::BadSchedule(_) => VerdictKind::BadSchedule,
+            Self::TestPanicked { .. } => VerdictKind::TestPanicked,
         }
     }
 

@@ -231,10 +231,16 @@ pub trait Lab: Send + Sync {
         false
     }
 
-    /// Whether this is a lab of the course, whose released names are shown by their titles.
+    /// Whether this is a lab of the course, which gives the same properties to every system.
     #[doc(hidden)]
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         false
+    }
+
+    /// The function that replaces the former names of its properties in a text, so that an old checkpoint can be resumed.
+    #[doc(hidden)]
+    fn renamer(&self) -> Option<fn(&str) -> String> {
+        None
     }
 
     /// Summarizes a node for people who watch a running cluster. By default, these are its short fields.

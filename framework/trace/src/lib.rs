@@ -29,7 +29,5 @@ pub mod question;
 pub mod sample;
 pub mod text;
 #[doc(hidden)]
-pub mod titles;
-
 pub use model::Model;
 pub use tracefile::{TraceFile, TraceFileError, file, numbers, values};

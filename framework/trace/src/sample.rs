@@ -86,11 +86,20 @@ pub fn staged() -> TraceFile {
 /// The trace of [`violated`], as if its clients were a group, and their retries an embedded protocol. Its first two steps are folded.
 #[doc(hidden)]
 pub fn layered() -> TraceFile {
-    let mut file = violated();
     let groups = serde_json::json!({ "client1": "clients", "client2": "clients" });
     let layers = serde_json::json!({ "groups": groups, "embedded": ["Retry", "Write"], "applications": [] });
-    file.unknown.insert("layers".to_owned(), layers);
-    file
+    with_field(&violated(), "layers", layers)
+}
+
+/// A trace as if its file had this top-level field.
+///
+/// # Panics
+///
+/// The result is no trace.
+pub fn with_field(file: &TraceFile, name: &str, value: serde_json::Value) -> TraceFile {
+    let mut json = serde_json::json!(file);
+    json[name] = value;
+    TraceFile::parse(Path::new(name), json.to_string().as_bytes()).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The trace of a handler that panics.

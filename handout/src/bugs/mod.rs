@@ -10,7 +10,6 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use portable::titles;
 
 use crate::console::{count, say};
 use crate::generate;
@@ -100,8 +99,9 @@ impl Kill {
             let found = record.cause.as_deref().unwrap_or("no cause");
             return Some(format!("`{test}` ends with `{found}`, not `{cause}`"));
         }
-        let is_meant =
-            |given: &String| record.detector.as_ref().is_some_and(|name| titles::means(given, name));
+        let is_meant = |given: &String| {
+            record.detector.as_ref().is_some_and(|name| name == given || *name == renamed::property(given))
+        };
         if !detector.as_ref().is_none_or(is_meant) {
             let found = record.detector.as_deref().unwrap_or("nothing");
             return Some(format!(

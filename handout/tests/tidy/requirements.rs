@@ -117,7 +117,7 @@ fn each_listed_check_exists_and_finds_its_bug() {
         let patch = fs::read_to_string(path).unwrap_or_default();
         let is_kill = |line: &str| {
             let name = line.rsplit(" | ").next().unwrap();
-            line.starts_with(&format!("# kill: {test}_")) && portable::titles::title(name).ends_with(property)
+            line.starts_with(&format!("# kill: {test}_")) && name.ends_with(property)
         };
         patch.contains(&format!("# part: {suite}\n")) && patch.lines().any(is_kill)
     };

@@ -25,7 +25,7 @@ impl Lab for ClientServer {
         "clientserver"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
     }
 
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn properties_depend_on_the_commands() {
         let (expected, linearizable) =
-            ("clients got the expected results", "appends to one key are linearizable");
+            ("every client gets the right results", "appends to one key are linearizable");
         assert_eq!(invariants(1, None), [expected]);
         assert_eq!(invariants(3, None), [expected]);
         assert_eq!(invariants(1, Some("GET:k,PUT:k:v")), [expected]);

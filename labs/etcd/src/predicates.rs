@@ -16,8 +16,7 @@ pub fn invariants<R: Replica>() -> Vec<Predicate> {
 /// No two servers lead in the same term.
 pub fn one_leader<R: Replica>() -> Predicate {
     Predicate::for_each_pair(
-        // Shown as "at most one leader per term".
-        "one leader a term",
+        "at most one leader per term",
         |(a, first): (Address, &EtcdServer<R>), (b, second): (Address, &EtcdServer<R>)| {
             let term = first.current_term();
             if !first.is_leader() || !second.is_leader() || term != second.current_term() {
@@ -52,30 +51,32 @@ pub fn stores_agree<R: Replica>() -> Predicate {
 
 /// The keys of a lease are those that say so: none is left when a lease has ended, and none ends before.
 pub fn keys_and_leases<R: Replica>() -> Predicate {
-    // Shown as "a lease's keys exist exactly as long as the lease".
-    Predicate::for_each("a lease and its keys end together", |server: Address, node: &EtcdServer<R>| {
-        let store = node.store();
-        let all = KeyRange { key: vec![0].into(), end: vec![0].into() };
-        let all = Query::Range(Range { range: all, ..Range::default() });
-        let Answer::Range { kvs, .. } = store.query(&all, &Caller::Server).answer else {
-            return Outcome::holds();
-        };
-        let count: usize = store.leases().iter().map(|(_, lease)| lease.keys.len()).sum();
-        let mut held = kvs.iter().filter(|kv| kv.lease != 0).peekable();
-        let lost = held
-            .clone()
-            .find(|kv| !store.leases().get(kv.lease).is_some_and(|lease| lease.keys.contains(&kv.key)));
-        match lost {
-            Some(kv) => Outcome::fails(format!(
-                "at {server} the key {:?} has the lease {}, which does not have it",
-                kv.key, kv.lease
-            )),
-            None if held.by_ref().count() != count => Outcome::fails(format!(
-                "at {server} a lease has a key that is gone, or that has another lease"
-            )),
-            None => Outcome::holds(),
-        }
-    })
+    Predicate::for_each(
+        "a lease's keys exist exactly as long as the lease",
+        |server: Address, node: &EtcdServer<R>| {
+            let store = node.store();
+            let all = KeyRange { key: vec![0].into(), end: vec![0].into() };
+            let all = Query::Range(Range { range: all, ..Range::default() });
+            let Answer::Range { kvs, .. } = store.query(&all, &Caller::Server).answer else {
+                return Outcome::holds();
+            };
+            let count: usize = store.leases().iter().map(|(_, lease)| lease.keys.len()).sum();
+            let mut held = kvs.iter().filter(|kv| kv.lease != 0).peekable();
+            let lost = held
+                .clone()
+                .find(|kv| !store.leases().get(kv.lease).is_some_and(|lease| lease.keys.contains(&kv.key)));
+            match lost {
+                Some(kv) => Outcome::fails(format!(
+                    "at {server} the key {:?} has the lease {}, which does not have it",
+                    kv.key, kv.lease
+                )),
+                None if held.by_ref().count() != count => Outcome::fails(format!(
+                    "at {server} a lease has a key that is gone, or that has another lease"
+                )),
+                None => Outcome::holds(),
+            }
+        },
+    )
 }
 
 /// A lease ends only if a client revokes it, or if a leader has counted its time to the end, beginning when the lease was granted or
@@ -83,8 +84,7 @@ pub fn keys_and_leases<R: Replica>() -> Predicate {
 ///
 /// A server that still counts the time of a lease has a timer for it, so the log must say why the lease is gone.
 pub fn leases_last<R: Replica>() -> Predicate {
-    // Shown as "no lease expires early".
-    Predicate::new("no lease ends before its time", |view| {
+    Predicate::new("no lease expires early", |view| {
         for (server, node) in view.nodes::<EtcdServer<R>>().filter(|(_, node)| node.first_index() == 1) {
             let has_ended = |lease: i64, counted: u64| {
                 let mut entries = (1..=node.last_applied()).filter_map(|index| node.entry(index));

@@ -42,8 +42,12 @@ impl Lab for Paxos {
         "paxos"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
+    }
+
+    fn renamer(&self) -> Option<fn(&str) -> String> {
+        Some(renamed::in_sentence)
     }
 
     fn about(&self) -> &'static str {
@@ -189,8 +193,7 @@ fn ballot_above(number: u64) -> Predicate {
 }
 
 fn slot_above(slot: u64) -> Predicate {
-    // Shown as "a log extends beyond slot {slot}".
-    Predicate::holds(format!("a log ends after slot {slot}"), move |view| {
+    Predicate::holds(format!("a log extends beyond slot {slot}"), move |view| {
         view.nodes::<PaxosServer>().any(|(_, server)| Inspect::last_non_empty(server) > slot)
     })
 }
@@ -246,13 +249,13 @@ mod tests {
         let steps = scenario.step_invariants.iter().map(|invariant| invariant.name());
         let invariants = scenario.invariants.iter().map(|invariant| invariant.name());
         insta::assert_snapshot!(Vec::from_iter(invariants.chain(steps)).join("\n"), @r"
-        the slots of a server are in order
-        one command a slot
+        slot statuses agree with the first and last slot that the server reports
+        at most one command is chosen per slot
         chosen commands are accepted by a majority
-        commands are forgotten when all servers have executed them
-        finished writes are accepted by a majority
+        a slot is garbage-collected only after all servers have executed it
+        acknowledged writes were accepted by a majority
         the order of promises does not matter
-        clients got the expected results
+        every client gets the right results
         chosen commands never change
         accepted commands are never forgotten
         ");
@@ -284,8 +287,12 @@ mod tests {
         );
         let scenario = Paxos.scenario(&options).unwrap();
         assert_eq!(scenario.system.len(), 5);
-        // Shown as "servers agree on each slot's membership".
-        assert!(scenario.invariants.iter().any(|invariant| invariant.name() == "one set of members a slot"));
+        assert!(
+            scenario
+                .invariants
+                .iter()
+                .any(|invariant| invariant.name() == "servers agree on each slot's membership")
+        );
     }
 }
 // END INSTRUCTOR ONLY

@@ -98,7 +98,13 @@ fn blamed(ballot_of_server3: u64) -> usize {
         path.push(event, (at % 2 == 1).then_some(at), states[at + 1].view());
     }
     let rules = Group::<Careless>::of(&system).rules();
-    rules.iter().find(|rule| rule.name() == "a chosen command stays").unwrap().check(&path, 4).unwrap().event
+    rules
+        .iter()
+        .find(|rule| rule.name() == "a chosen command never changes")
+        .unwrap()
+        .check(&path, 4)
+        .unwrap()
+        .event
 }
 
 #[test]

@@ -19,7 +19,7 @@ impl Lab for PingPong {
         "pingpong"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
     }
 

@@ -25,7 +25,7 @@ impl Lab for PrimaryBackup {
         "primarybackup"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
     }
 

@@ -70,8 +70,7 @@ pub fn is_in_view<S: Node + InspectServer>(server: Address, number: u64) -> Pred
 ///
 /// Only keys to which all clients append are judged: their values begin with every result.
 pub fn finished_appends_are_kept<V: Node + InspectViewServer, S: Node + InspectServer>() -> Predicate {
-    // Shown as "acknowledged appends are never lost".
-    Predicate::new("finished appends are kept", |view| {
+    Predicate::new("acknowledged appends are never lost", |view| {
         let Some((_, view_server)) = view.nodes::<V>().next() else { return Outcome::holds() };
         let current = view_server.view();
         let backup = current.backup.filter(|_| view_server.is_acknowledged());

@@ -18,16 +18,12 @@ pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule
     vec![
         Rule::of_steps(views_follow_each_other::<V>()),
         Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>),
-        // Shown as "view numbers never decrease".
-        Rule::new("views never go back", view_never_goes_back::<S>),
+        Rule::new("view numbers never decrease", view_never_goes_back::<S>),
         Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>),
-        // Shown as "the primary replies only after the backup has the command".
-        Rule::new("the backup has what the primary answers", backup_has_answer::<S>),
-        // Shown as "a view is acknowledged only after the state transfer".
-        Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>),
+        Rule::new("the primary replies only after the backup has the command", backup_has_answer::<S>),
+        Rule::new("a view is acknowledged only after the state transfer", backup_has_state::<V, S>),
         Rule::new("a backup keeps its values", backup_keeps_values::<S>),
-        // Shown as "acknowledged appends are never lost".
-        Rule::new("finished appends stay", state_stays::<V, S>).about("persist"),
+        Rule::new("acknowledged appends are never lost", state_stays::<V, S>).about("persist"),
     ]
 }
 

@@ -32,8 +32,12 @@ impl Lab for ShardedStore {
         "shardedstore"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
+    }
+
+    fn renamer(&self) -> Option<fn(&str) -> String> {
+        Some(renamed::in_sentence)
     }
 
     fn about(&self) -> &'static str {

@@ -66,8 +66,7 @@ pub fn serves<S: Node + Inspect>(server: Address, shard: u16) -> Predicate {
 
 /// No two groups serve the same shard.
 pub fn one_group_serves_a_shard<S: Node + Inspect>() -> Predicate {
-    // Shown as "at most one group serves each shard".
-    Predicate::new("one group serves a shard", |view| {
+    Predicate::new("at most one group serves each shard", |view| {
         let mut owners: BTreeMap<u16, Address> = BTreeMap::new();
         for (address, node) in view.nodes::<S>().filter(|(_, node)| !node.is_behind()) {
             for shard in (1..=SHARDS).filter(|shard| node.serves(*shard)) {
@@ -85,8 +84,7 @@ pub fn one_group_serves_a_shard<S: Node + Inspect>() -> Predicate {
 ///
 /// Only keys to which all clients append are judged: their values begin with every result.
 pub fn finished_appends_move_along<S: Node + Inspect>() -> Predicate {
-    // Shown as "a moved shard contains every completed append".
-    Predicate::new("a shard takes every finished append along", |view| {
+    Predicate::new("a moved shard contains every completed append", |view| {
         let mut results: BTreeMap<String, (String, Address)> = BTreeMap::new();
         let mut put: BTreeSet<String> = BTreeSet::new();
         for worker in view.workers() {

@@ -11,8 +11,8 @@ use framework::testing::predicate::{Bearing, Rule, Symptom};
 use framework::testing::{Event, guard};
 use search::State;
 use supervisor::{Activity, Supervision};
-use trace::file::WrongStep;
-use trace::{TraceFile, titles};
+use trace::TraceFile;
+use trace::file::{VerdictKind, WrongStep};
 
 use crate::path::Path;
 
@@ -54,13 +54,17 @@ struct Suspect {
     is_in_stage: bool,
 }
 
-/// The symptom of a verdict with this word and this name.
-#[doc(hidden)]
-pub fn symptom<'a>(word: &str, name: &'a str) -> Symptom<'a> {
-    match word {
-        "violated" => Symptom::Violation(name),
-        "time-up" | "waited" | "goal-not-found" | "goal-lost" | "livelock" | "stuck" => Symptom::Stall,
-        "handler-panicked" | "handler-hung" | "handler-died" => Symptom::Fault,
+/// The symptom of a verdict of this kind and this name.
+pub fn symptom<'a>(kind: VerdictKind, name: &'a str) -> Symptom<'a> {
+    match kind {
+        VerdictKind::Violated => Symptom::Violation(name),
+        VerdictKind::TimeUp
+        | VerdictKind::Waited
+        | VerdictKind::GoalNotFound
+        | VerdictKind::GoalLost
+        | VerdictKind::Livelock
+        | VerdictKind::Stuck => Symptom::Stall,
+        _ if kind.is_of_handler() => Symptom::Fault,
         _ => Symptom::Other,
     }
 }
@@ -148,7 +152,7 @@ impl<'a> Inquiry<'a> {
     pub fn bearing(&self, rule: &Rule) -> Bearing {
         match self.symptom {
             None => Bearing::Likely,
-            Some(Symptom::Violation(name)) if titles::means(rule.name(), name) => Bearing::Likely,
+            Some(Symptom::Violation(name)) if rule.name() == name => Bearing::Likely,
             Some(symptom) => rule.bearing(symptom),
         }
     }

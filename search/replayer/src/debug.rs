@@ -44,7 +44,7 @@ pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<supervis
         let event = Resolver::new(&job.way).event(&last.event, state).map_err(|why| impossible(&why))?;
         drop(silence);
         before_handler();
-        state.step(&event, &ground.delivery).map(drop).map_err(|error| failure(&error))
+        state.step(&event, &ground.delivery).map(drop).map_err(|error| failure(&error).to_string())
     }))
 }
 

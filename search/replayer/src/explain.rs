@@ -6,10 +6,10 @@ use std::env;
 use framework::testing::predicate::{Rule, Symptom};
 use framework::testing::{Event, guard};
 use search::record::system_of;
-use search::{Query, Report, Settings, State, Trace};
+use search::{Query, Report, Results, Settings, State, Trace};
 use supervisor::Supervision;
-use trace::file::{EXPLORED, Origin, WrongStep};
-use trace::{TraceFile, titles};
+use trace::TraceFile;
+use trace::file::{Origin, VerdictKind, WrongStep};
 
 use crate::cause::{Breaches, FIRST_EVENTS, Inquiry, symptom};
 use crate::path::Path;
@@ -18,14 +18,23 @@ use crate::survey::{Stall, Survey};
 /// The largest number of steps that are judged around a missed goal.
 const EXPLORED_MAX: usize = 3_000;
 
-/// Adds to the `file` of a `trace` its handlers, which are found by name in the source, and the events that break a rule, if any.
-/// The events of earlier stages count, too.
-pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
-    add_handlers(file);
-    judge(file, trace, rules, supervision);
+/// Records the trace of a query's results, if they have one, and explains it: it adds the handlers, which are found by name in the source,
+/// and the events that break a rule. The events of earlier stages count, too. `amend` adds what the search cannot know, before rules judge it.
+pub fn record(
+    query: &Query,
+    results: &Results,
+    origin: Origin,
+    rules: &[Rule],
+    amend: impl FnOnce(&mut TraceFile),
+) -> Option<TraceFile> {
+    let mut file = query.record(results, origin)?;
+    amend(&mut file);
+    add_handlers(&mut file);
+    judge(&mut file, results.trace.as_ref()?, rules, query.settings.supervision);
+    Some(file)
 }
 
-/// Records and [explains](explain) the way to the state nearest to a missed goal, or into a trap. With `may_leave`, it is the
+/// Records and [explains](record) the way to the state nearest to a missed goal, or into a trap. With `may_leave`, it is the
 /// [way to a wrong step](way_to_wrong_step) instead, if there is one.
 pub fn record_missed(
     query: &Query,
@@ -57,10 +66,10 @@ pub(super) fn add_handlers(file: &mut TraceFile) {
 }
 
 pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
-    let (kind, name, reason) = (&file.verdict.kind, &file.verdict.name, &file.verdict.reason);
+    let (kind, name, reason) = (file.verdict.kind, &file.verdict.name, &file.verdict.reason);
     let inquiry = Inquiry {
         rules,
-        symptom: (kind != EXPLORED).then(|| symptom(kind, name)),
+        symptom: (kind != VerdictKind::Explored).then(|| symptom(kind, name)),
         stage_start: trace.start.history().len(),
         onsets: &[],
         supervision,
@@ -83,7 +92,7 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
     let mut breaches = Inquiry { onsets, ..inquiry }.breaches(initial, &events);
 
     let is_violated =
-        |rule: &&Rule| rule.is_of_verdict() && kind == "violated" && titles::means(rule.name(), name);
+        |rule: &&Rule| rule.is_of_verdict() && kind == VerdictKind::Violated && rule.name() == name;
     if let Some(rule) = rules.iter().find(is_violated)
         && !breaches.has_likely_cause()
         && (1..=FIRST_EVENTS).contains(&returned)
@@ -98,9 +107,9 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
 
 /// The number of events after which the path of a search makes no more progress; `None` if it may still make some.
 fn stall_start(file: &TraceFile) -> Option<usize> {
-    let repeating = match (file.verdict.kind.as_str(), file.verdict.round) {
+    let repeating = match (file.verdict.kind, file.verdict.round) {
         // Without a cycle, the trace of a livelock or a lost goal may end where the stall only begins.
-        ("livelock" | "goal-lost", round @ 1..) | ("stuck", round) => round,
+        (VerdictKind::Livelock | VerdictKind::GoalLost, round @ 1..) | (VerdictKind::Stuck, round) => round,
         _ => return None,
     };
     (file.history.len() + file.steps.len()).checked_sub(repeating)

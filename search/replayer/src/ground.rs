@@ -3,8 +3,8 @@
 use framework::Address;
 use framework::testing::{Event, Pace, PendingTimer};
 use search::record::{Asked, network, system_of};
-use search::{CancelToken, Delivery, Faults, HandlerFault, Settings, State, StepError};
-use trace::file::{Network, NodeState, Origin, Step, Timer, TraceFile};
+use search::{CancelToken, Delivery, Faults, Settings, State, StepError};
+use trace::file::{Fault, Network, NodeState, Origin, Step, Timer, TraceFile, VerdictKind};
 use trace::question::{Job, Stuck};
 
 use super::resolve::Resolver;
@@ -202,24 +202,22 @@ impl Ground {
     }
 }
 
-/// The failure of a handler, in a few words and in full; `None` if the event could not happen at all.
-pub(super) fn failing(error: &StepError) -> Option<(&'static str, &HandlerFault)> {
-    match error {
-        StepError::Panicked(fault) => Some(("panics", fault)),
-        StepError::Hung(fault) => Some(("does not return", fault)),
-        StepError::Died(fault) => Some(("ends the process", fault)),
-        StepError::Nondeterministic(fault) => Some(("is not deterministic", fault)),
-        StepError::NotSerializable(fault) => Some(("makes something that cannot be saved", fault)),
-        _ => None,
-    }
+/// The failure of a handler; `None` if the event could not happen at all.
+pub(super) fn failing(error: &StepError) -> Option<Fault> {
+    let (kind, fault) = match error {
+        StepError::Panicked(fault) => (VerdictKind::HandlerPanicked, fault),
+        StepError::Hung(fault) => (VerdictKind::HandlerHung, fault),
+        StepError::Died(fault) => (VerdictKind::HandlerDied, fault),
+        StepError::Nondeterministic(fault) => (VerdictKind::Nondeterministic, fault),
+        StepError::NotSerializable(fault) => (VerdictKind::NotSerializable, fault),
+        _ => return None,
+    };
+    Some(Fault { kind, problem: fault.problem.clone() })
 }
 
-/// The sentence for a failure, as a trace contains it.
-pub(super) fn failure(error: &StepError) -> String {
-    match failing(error) {
-        Some((what, fault)) => format!("the handler {what}: {}", fault.problem),
-        None => error.to_string(),
-    }
+/// The failure of a step, as a trace contains it.
+pub(super) fn failure(error: &StepError) -> Fault {
+    failing(error).unwrap_or_else(|| Fault::other(error.to_string()))
 }
 
 /// Returns the links and timers that a trace had switched on.

@@ -25,7 +25,7 @@ mod survey;
 
 pub use cause::{Breaches, Inquiry, symptom};
 pub use debug::{debug, debug_job};
-pub use explain::{explain, first_wrong_step, record_missed, way_to_wrong_step};
+pub use explain::{first_wrong_step, record, record_missed, way_to_wrong_step};
 pub use ground::{Ground, delivery_of};
 pub use perform::{perform, perform_with_rules};
 pub use survey::{Stall, Survey, is_embedded};

@@ -78,7 +78,7 @@ fn swapped(
     }
     let trace = recorder.finish();
     let holds = if failed.is_some() { None } else { holds(&ground.asked, &trace, predicate) };
-    let mut differs: Vec<String> = failed.into_iter().collect();
+    let mut differs: Vec<String> = failed.into_iter().map(String::from).collect();
     differs.extend(differences(walk, &state));
     debug_assert!(job.way.steps.len() >= events.len(), "a way is not longer than its file says");
     Order { first, second, trace, replaced, skipped, holds, differs }

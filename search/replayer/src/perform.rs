@@ -4,7 +4,7 @@ use framework::testing::predicate::Rule;
 use search::record::Recorder;
 use search::{CancelToken, State, StepError, Trace};
 use trace::TraceFile;
-use trace::file::{EXPLORED, Finding, PredicateKind};
+use trace::file::{Finding, PredicateKind, VerdictKind};
 use trace::question::{Ask, Job, Reply, Setup, Stuck};
 
 use super::ground::{Ground, Walk, failure};
@@ -58,7 +58,7 @@ fn judge(file: &mut TraceFile, walk: &Walk, rules: &[Rule], ground: &Ground) {
             && truth.holds == Some(false)
     }) {
         (verdict.kind, verdict.name, verdict.reason) =
-            ("violated".to_owned(), broken.name.clone(), truth.reason.clone());
+            (VerdictKind::Violated, broken.name.clone(), truth.reason.clone());
     }
     let explored = std::mem::replace(&mut file.verdict, verdict);
     let trace = Trace { start: walk.states[0].clone(), events: walk.events.clone(), found_len: 0 };
@@ -70,7 +70,9 @@ fn run(ground: &Ground, job: &Job, walk: &Walk) -> Reply {
     let from = job.from.min(walk.events.len());
     let stuck = match (&walk.stuck, &walk.failed) {
         // The handler returned before, and fails now.
-        (None, Some((_, error))) if from < job.from => Some(Stuck { step: from + 1, why: failure(error) }),
+        (None, Some((_, error))) if from < job.from => {
+            Some(Stuck { step: from + 1, why: failure(error).to_string() })
+        }
         (stuck, _) => stuck.clone(),
     };
     let mut recorder = recorder(ground, &walk.states[from]);
@@ -82,7 +84,7 @@ fn run(ground: &Ground, job: &Job, walk: &Walk) -> Reply {
         Some((event, error)) => recorder.fail(event, failure(error)),
         None => {}
     }
-    Reply::Ran { trace: Box::new(recorder.finish()), stuck }
+    Reply::Ran { trace: Box::new(recorder.finish()), stuck, limits: None }
 }
 
 /// A recorder that starts at this state. The viewer has already recorded the path to it.
@@ -93,7 +95,7 @@ pub(super) fn recorder<'g>(ground: &'g Ground, start: &State) -> Recorder<'g> {
         network: ground.network(),
         predicates: std::mem::take(&mut recorder.file.predicates),
         verdict: Finding {
-            kind: EXPLORED.to_owned(),
+            kind: VerdictKind::Explored,
             name: "no handler fails".to_owned(),
             ..Finding::default()
         },

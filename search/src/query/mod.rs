@@ -219,6 +219,8 @@ pub struct Query {
 
     /// The folder for checkpoints and spilled states.
     pub disk: Option<Disk>,
+    /// Replaces the former names of properties in the text of a stored checkpoint.
+    pub renamer: Option<fn(&str) -> String>,
     /// The processes that share the search. Each of them runs the same query.
     pub peers: Option<Arc<Peers>>,
     /// Receives a few words on the search that is running, for a callback that shows its progress.

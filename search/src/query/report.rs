@@ -4,7 +4,7 @@ use framework::Address;
 use framework::sorted::{SortedMap, SortedSet};
 use framework::testing::Outcome;
 use tracefile::TraceFile;
-use tracefile::file::{Finding, Origin};
+use tracefile::file::{Finding, Origin, VerdictKind};
 use tracefile::numbers::counted;
 
 use super::allocation::Turn;
@@ -331,22 +331,23 @@ impl Query {
 
     /// Records the way to the state nearest to a missed goal, or else into a trap.
     pub fn record_missed(&self, report: &Report, origin: Origin) -> Option<TraceFile> {
-        let record = |trace: &Trace, kind: &str, name: String, reason: String| {
+        let record = |trace: &Trace, kind: VerdictKind, name: String, reason: String| {
             let way = Results { trace: Some(trace.clone()), ..report.results.clone() };
             let mut file = self.record(&way, origin)?;
-            file.verdict = Finding { kind: kind.to_owned(), name, reason, ..Finding::default() };
+            file.verdict = Finding { kind, name, reason, ..Finding::default() };
             Some(file)
         };
         if let Some(near) = report.missed.as_ref().and_then(|missed| missed.goals.first()) {
             let reason = format!("goal not found: no visited state satisfies `{}`", near.goal);
-            return record(&near.trace, "goal-not-found", near.goal.clone(), reason);
+            return record(&near.trace, VerdictKind::GoalNotFound, near.goal.clone(), reason);
         }
         let (goal, trap) = report.can_finish.iter().find_map(|(goal, found)| match &found.answer {
             FinishAnswer::Trap(trap) => Some((goal, trap)),
             _ => None,
         })?;
         let reason = format!("`{goal}` is unreachable from the last state");
-        let mut file = record(&trap.trace, "goal-lost", format!("`{goal}` is still possible"), reason)?;
+        let mut file =
+            record(&trap.trace, VerdictKind::GoalLost, format!("`{goal}` is still possible"), reason)?;
         if let Some(finish) = report.finishes.values().find(|finish| finish.goal == *goal) {
             file.verdict.blame = blame(&finish.in_trap);
         }

@@ -46,6 +46,7 @@ impl<'a> Run<'a> {
         let mut config = Config::new(settings, &starts, &self.query.assumptions);
         config.settings.max_memory = max_memory.or(settings.max_memory);
         config.tracker.clone_from(&self.query.tracker);
+        config.renamer = self.query.renamer;
         config.ignored.clone_from(&self.query.ignored);
         if self.query.has_all_crash_points {
             config.crash_points = CrashPoints::All;
@@ -140,7 +141,7 @@ impl Query {
         let mut checkable = config.clone();
         let mut reason = "the checkpoint continues under the properties that an earlier release stored with it; start a new search to check all";
         if let Some(disk) = disk {
-            checkpoint::keep_stored_properties(disk, &mut checkable.settings);
+            checkpoint::keep_stored_properties(disk, &mut checkable);
         }
 
         // The images of a step lack its effect on queues, and processes would have to agree on a difference among them.

@@ -155,7 +155,7 @@ impl Files {
             return Err(DiskError::Occupied(folder));
         }
         let mut identity = Identity::of(starts, settings, plan.mode != Mode::Plain);
-        let stored = disk.resume.then(|| read(&folder, &checkpoint, &mut identity)).transpose()?;
+        let stored = disk.resume.then(|| read(&folder, &checkpoint, &mut identity, settings)).transpose()?;
         let lacked_crashes = matches!(stored, Some(None));
         let (plan, last) = stored.flatten().unwrap_or((plan, None));
         let end = last.as_ref().map_or(0, |last| last.tables.end);
@@ -372,14 +372,16 @@ fn without_checksum(bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// Removes the properties that a checkpoint of an earlier release lacks: its defaults had fewer.
-pub(crate) fn keep_stored_properties(disk: &Disk, settings: &mut Settings) {
+pub(crate) fn keep_stored_properties(disk: &Disk, config: &mut Config) {
     // Any problem with the file is reported when the search opens it.
     let mut beginning = Vec::new();
     let file = File::open(disk.folder.join(CHECKPOINT)).ok().filter(|_| disk.resume);
     let read = file.and_then(|file| file.take(IDENTITY_BYTES).read_to_end(&mut beginning).ok());
     let stored = read.and_then(|_| postcard::from_bytes::<Identity>(&beginning).ok());
     let Some(stored) = stored.filter(|stored| stored.version < 8) else { return };
+    let stored = stored.with_present_names(config);
 
+    let settings = &mut config.settings;
     settings.invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
     settings.step_invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
     if stored.settings.contains(", stuck: None, ") {
@@ -392,6 +394,7 @@ fn read(
     folder: &Path,
     path: &Path,
     identity: &mut Identity,
+    config: &Config,
 ) -> Result<Option<(Plan, Option<Checkpoint>)>, DiskError> {
     let bytes = fs::read(path).map_err(|error| DiskError::io(path, error))?;
     let damaged = || DiskError::Damaged(path.to_owned());
@@ -399,6 +402,10 @@ fn read(
 
     // Other versions may have other fields, but all begin with their identity.
     let (mut found, rest): (Identity, &[u8]) = postcard::take_from_bytes(bytes).map_err(|_| damaged())?;
+    // A user's own property may have what was once the name of another.
+    if found.settings != identity.settings {
+        found = found.with_present_names(config);
+    }
     let lacks_crashes =
         found.version < 8 && identity.settings.strip_suffix(MORE_CRASHES) == Some(&found.settings);
     if lacks_crashes {
@@ -443,6 +450,14 @@ impl Identity {
             starts: hash.digest(),
             settings: settings_text(settings, reduce) + &capacity.unwrap_or_default() + crashes,
         }
+    }
+
+    /// Replaces the former names of properties: the one of the framework, and those of a lab.
+    fn with_present_names(self, config: &Config) -> Self {
+        let settings = self
+            .settings
+            .replace("clients got the expected results", framework::testing::predicate::results_ok().name());
+        Self { settings: config.renamer.map(|rename| rename(&settings)).unwrap_or(settings), ..self }
     }
 
     /// Returns the difference to the search that wants to continue this one.

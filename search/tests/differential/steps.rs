@@ -58,6 +58,8 @@ fn predicates_see_each_state_and_each_step_once() {
         }));
         let (settings, steps) = record_steps(settings.threads(1 + seed as usize % 3));
         assert_eq!(bfs(&case.starts[0], &settings).verdict, Verdict::Exhausted);
+        // Afterwards, the query finds out on the first state what the predicate reads.
+        assert!(states.lock().unwrap().pop() == Some(worlds[0].whole()), "another last look");
         let expected = answer.depths.keys().map(|state| worlds[*state].whole());
         assert!(sorted(states.lock().unwrap().drain(..)) == sorted(expected), "other states");
         let expected = answer.expanded.iter().flat_map(|&state| {

@@ -194,7 +194,7 @@ fn the_steps_between_states_count_against_the_memory_limit() {
     // Enough for the states, but not for another five bytes for each.
     let settings = Settings { max_memory: Some(all.search.stats.bytes + 1000), ..Settings::default() };
     let result = can_always_finish(&pingpong(4), &settings, &done);
-    assert_eq!(result.search.verdict, Verdict::Exhausted);
+    assert_eq!(bfs(&pingpong(4), &settings).verdict, Verdict::Exhausted);
     let FinishAnswer::NotDecided { reason, probe: None } = result.answer else {
         panic!("{:?}", result.answer)
     };

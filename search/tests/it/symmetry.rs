@@ -258,7 +258,9 @@ fn search(start: &State, settings: &Settings, seed: u64) -> Results {
     let mut all: Vec<Results> =
         [1, 2, 8].map(|threads| bfs(start, &Settings { threads: Some(threads), ..settings.clone() })).into();
     let starts = std::slice::from_ref(start);
-    all.push(search_on_disk(starts, &settings, &mut Dice::new(seed), seed.is_multiple_of(10)));
+    // The search for deadlocks that may follow has no checkpoints, so it would never get to its end.
+    let is_interrupted = seed.is_multiple_of(10) && settings.stuck.is_none();
+    all.push(search_on_disk(starts, &settings, &mut Dice::new(seed), is_interrupted));
     let text = |results: &Results| {
         let stats = Stats { elapsed: Duration::ZERO, bytes: 0, ..results.stats.clone() };
         let trace = results.trace.as_ref().map(|trace| (&trace.events, trace.found_len));

@@ -155,8 +155,7 @@ pub fn none_has<N: Node + Inspect>(servers: &[Address], wanted: &Configuration) 
 /// `server` knows a configuration like this one to be committed.
 pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
-    // Shown as "server1 knows that the configuration {server2} is committed".
-    about(server, format!("{server} knows {wanted} to be committed"), move |node: &N| {
+    about(server, format!("{server} knows that the configuration {wanted} is committed"), move |node: &N| {
         places(node, &wanted).any(|index| index <= node.commit_index())
     })
 }
@@ -165,8 +164,7 @@ pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Pred
 /// others, so a stage that allows no further election cannot ask that a follower [`knows`].
 pub fn is_committed<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let (stored, wanted) = (has::<N>(server, wanted), wanted.clone());
-    // Shown as "some server has committed the configuration".
-    stored.and(&Predicate::holds("some server knows it to be committed", move |view| {
+    stored.and(&Predicate::holds("some server has committed the configuration", move |view| {
         view.nodes::<N>().any(|(_, node)| places(node, &wanted).any(|index| index <= node.commit_index()))
     }))
 }
@@ -204,8 +202,9 @@ pub fn follows<N: Node + Inspect>(server: Address) -> Predicate {
 
 /// `server` is in no term after `term`.
 pub fn stays_in_term<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
-    // Shown as "the term of server1 does not rise above 2".
-    about(server, format!("{server} is in no term after {term}"), move |node: &N| node.current_term() <= term)
+    about(server, format!("the term of {server} does not rise above {term}"), move |node: &N| {
+        node.current_term() <= term
+    })
 }
 
 /// `server` has the log of `leader`, up to the end.

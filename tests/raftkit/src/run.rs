@@ -38,8 +38,10 @@ pub(crate) fn backlog<N: Node + Inspect>(view: &View<'_>) -> u64 {
 /// Exactly one of `servers` is leader, in a term after `after`, and all others of them follow in its term.
 pub fn agreed<N: Node + Inspect>(servers: &[Address], after: u64) -> Predicate {
     let servers = servers.to_vec();
-    // Shown as "one of 3 servers becomes leader in a term above 0, and the others follow it".
-    let name = format!("one of {} servers leads the others in a term after {after}", servers.len());
+    let name = format!(
+        "one of {} servers becomes leader in a term above {after}, and the others follow it",
+        servers.len()
+    );
     Predicate::new(name, move |view| {
         let among: Vec<(Address, Role, u64)> = servers
             .iter()

@@ -87,8 +87,7 @@ impl<'t, N: Node + Inspect> Script<'t, N> {
         }
         let steps_down = has_role::<N>(server, Role::Leader).not();
         let steps_down = steps_down.named(format!("{server} does not lead any more"));
-        // Shown as "{server} learns of a higher term".
-        let name = format!("{server} hears that its term is over");
+        let name = format!("{server} learns of a higher term");
         let answered = self.stage(&name, crate::only(among, &[server]), latest);
         if let Some(answered) = answered.perhaps(steps_down.clone()).from(from)? {
             return Ok(Some(answered));

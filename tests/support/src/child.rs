@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use framework::testing::guard;
 use supervisor::{CancelToken, Capture, Child, Supervision};
+use trace::file::VerdictKind;
 use trace::question::{Job, RERUN, Reply, Setup};
-use trace::titles::stage_title;
 
 use crate::audit::audit;
 use crate::channel;
@@ -89,10 +89,8 @@ pub(crate) fn answer(part: &Part, job: Job, child: Option<Child>) -> ! {
         replay::reply(&context, &Ok(Reply::Nothing(message.unwrap_or_default())));
     }
     let silence = Mutex::new(cancel.is_none().then(Capture::start).and_then(Result::ok));
-    let place = origin
-        .stage
-        .as_ref()
-        .map_or(format!("run {}", origin.number), |name| format!("the stage `{}`", stage_title(name)));
+    let place =
+        origin.stage.as_ref().map_or(format!("run {}", origin.number), |name| format!("the stage `{name}`"));
     let name = origin.name.clone();
     let replay = Arc::new(Replay { job, origin, cancel, silence });
     context.replay = Some(Arc::clone(&replay));
@@ -154,7 +152,7 @@ fn run_body(test: &Test, context: Context, hung: Option<supervisor::FatalInput>)
     }
     let Failed(failed) = match result {
         Ok(result) => result.err()?,
-        Err(panic) => Failure::fail("panicked", format!("panicked: {}", panic.text)).into(),
+        Err(panic) => Failure::fail(VerdictKind::Panicked, format!("panicked: {}", panic.text)).into(),
     };
     Some(match &failed.run {
         _ if run_test.context.traces.is_none() => failed.failure,

@@ -10,7 +10,6 @@ use portable::os::terminal;
 use trace::model::line::Line;
 use trace::numbers::counted;
 use trace::text::{fit, wrapped};
-use trace::titles::stage_title;
 
 use crate::causes::{self, Failing};
 use crate::diagnosis::{Diagnosis, Explained, short_name};
@@ -112,7 +111,7 @@ impl Console {
         let mut lines = Vec::new();
         let heading = if has_failed_before { Some(FAILED_BEFORE.to_owned()) } else { record.section.clone() };
         if self.has_headings && heading != self.heading {
-            lines.push(format!("{}:", stage_title(heading.as_deref().unwrap_or("Other tests"))));
+            lines.push(format!("{}:", heading.as_deref().unwrap_or("Other tests")));
             self.heading = heading;
         }
         lines.push(self.row(record));
@@ -303,7 +302,7 @@ fn points(records: &[TestRecord]) -> String {
     for section in records.chunk_by(|a, b| a.section == b.section) {
         let (earned, of) = sums(section);
         if let Some(title) = section[0].section.as_deref().filter(|_| of > 0) {
-            sections.push(format!("{} {earned}/{of}", stage_title(title)));
+            sections.push(format!("{title} {earned}/{of}"));
         }
     }
 

@@ -98,9 +98,13 @@ impl Context {
 
     /// The question of a viewer, if it is about the present stage or run.
     pub(crate) fn due_replay(&self) -> Option<&Replay> {
-        self.replay
-            .as_deref()
-            .filter(|replay| self.place() == (replay.origin.stage.clone(), replay.origin.number))
+        let replay = self.replay.as_deref()?;
+        let (stage, number) = self.place();
+        let is_its_stage = match (&replay.origin.stage, &stage) {
+            (Some(stored), Some(name)) => crate::corpus::is_stage(stored, name),
+            (stored, name) => stored == name,
+        };
+        (is_its_stage && number == replay.origin.number).then_some(replay)
     }
 
     pub(crate) fn end_stage(&self, record: StageRecord) {

@@ -93,13 +93,19 @@ pub(crate) fn forget(file: Option<&Path>) {
 /// Every stage begins here, so this is also where a process that replays a trace for a viewer takes over.
 pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
     crate::replay::at_stage(stage);
-    let kept = Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| kept.stage == stage.name)?;
+    let kept =
+        Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| is_stage(&kept.stage, stage.name))?;
     stage.starts.iter().find_map(|start| {
         let find = |state: &State, wanted: &String| event_with_key(stage.settings, state, wanted);
         let (verdict, trace) = replay(stage.settings, start, &kept.events, find)?;
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
         Some(Found { results: results(verdict, trace), start: start.clone() })
     })
+}
+
+/// Whether a file means the stage with this name, which an earlier handout may have called otherwise.
+pub(crate) fn is_stage(stored: &str, name: &str) -> bool {
+    stored == name || renamed::stage(stored) == name
 }
 
 pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {

@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 use explainer::Build;
 use format::TestRecord;
 use trace::TraceFile;
-use trace::file::SiteKind;
+use trace::file::{SiteKind, VerdictKind};
 use trace::model::line::Line;
-use trace::text::{Explanation, UNCUT, fit, folded, one_line};
-use trace::titles::{stage_title, with_titles};
+use trace::text::{Explanation, UNCUT, fit, folded, in_words, one_line};
 
 use crate::context::command;
 use crate::failed::{Failure, WIDTH};
@@ -81,7 +80,7 @@ impl Explainable {
 
         let mut explanation: Explanation = explanation.unwrap_or_default();
         if explanation.rule.is_none() {
-            explanation.sentence = with_titles(&self.message).chars().take(MESSAGE_MAX).collect();
+            explanation.sentence = in_words(&self.message).chars().take(MESSAGE_MAX).collect();
         }
 
         let source = match explanation.remarks.last().filter(|_| has_problem) {
@@ -125,8 +124,8 @@ impl Diagnoser<'_> {
         // Tested code may have replaced the file, even by a pipe.
         let path = trace.as_ref().map(|trace| root.join(trace)).filter(|path| path.is_file());
         let file = path.as_ref().and_then(|path| TraceFile::load(path).ok());
-        let has_suspect =
-            file.as_ref().is_some_and(explainer::has_suspect) && failure.cause != "nondeterministic";
+        let has_suspect = file.as_ref().is_some_and(explainer::has_suspect)
+            && failure.cause != VerdictKind::Nondeterministic;
 
         let explainable = Explainable {
             trace: path.zip(file),
@@ -137,11 +136,10 @@ impl Diagnoser<'_> {
         let cause = cause(&failure, &explained);
         let stage = stage(record, &failure);
         // A step that breaks a rule and an invariant is a mistake, and no missing feature.
-        let is_mistake = explained.rule.is_some() && failure.cause == "violated";
+        let is_mistake = explained.rule.is_some() && failure.cause == VerdictKind::Violated;
 
-        let mut facts = Vec::from_iter(
-            failure.lines.iter().flat_map(|line| folded(&with_titles(line), explainable.width)),
-        );
+        let mut facts =
+            Vec::from_iter(failure.lines.iter().flat_map(|line| folded(&in_words(line), explainable.width)));
         if failure.trace.is_none() && !output.is_empty() {
             facts.push("The end of its output:".to_owned());
             let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
@@ -177,7 +175,7 @@ fn cause(failure: &Failure, explained: &Explained) -> String {
         (Some(rule), _) => cause_of_rule(rule),
         (None, Some(site)) => format!("panic {site}"),
         (None, None) => {
-            cause_of_verdict(&failure.cause, failure.detector.as_ref().unwrap_or(&failure.message))
+            cause_of_verdict(failure.cause.word(), failure.detector.as_ref().unwrap_or(&failure.message))
         }
     }
 }
@@ -194,7 +192,7 @@ pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
 fn stage(record: &TestRecord, failure: &Failure) -> Option<String> {
     let stage = record.stage.as_ref()?;
     let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
-    Some(format!("stage {}, titled \"{}\"", failure.stage.unwrap_or(number), stage_title(stage)))
+    Some(format!("stage {}, titled \"{stage}\"", failure.stage.unwrap_or(number)))
 }
 
 impl Diagnosis {

@@ -6,6 +6,7 @@ use format::Judgement;
 use replayer::Breaches;
 use search::StepError;
 use serde::{Deserialize, Serialize};
+use trace::file::VerdictKind;
 
 /// The columns after which a sentence continues on the next line.
 pub(crate) const WIDTH: usize = 98;
@@ -26,12 +27,15 @@ pub(crate) struct Inner {
 pub(crate) struct Failure {
     /// Failed or inconclusive.
     pub(crate) judgement: Judgement,
-    /// The cause in one word.
-    pub(crate) cause: String,
+    /// The kind of cause.
+    pub(crate) cause: VerdictKind,
     /// The invariant, goal, predicate or handler.
     pub(crate) detector: Option<String>,
     /// A summary in one line.
     pub(crate) message: String,
+    /// The reason by itself, if a run has violated an invariant. The summary also has its name.
+    #[serde(skip)]
+    pub(crate) reason: Option<String>,
     /// The lines below it: the coverage, advice.
     pub(crate) lines: Vec<String>,
     /// The events that lead there, as text.
@@ -59,12 +63,13 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    pub(crate) fn new(judgement: Judgement, cause: &str, message: impl Into<String>) -> Self {
+    pub(crate) fn new(judgement: Judgement, cause: VerdictKind, message: impl Into<String>) -> Self {
         Self {
             judgement,
-            cause: cause.to_owned(),
+            cause,
             detector: None,
             message: message.into(),
+            reason: None,
             lines: Vec::new(),
             events: Vec::new(),
             trace: None,
@@ -79,7 +84,7 @@ impl Failure {
         }
     }
 
-    pub(crate) fn fail(cause: &str, message: impl Into<String>) -> Self {
+    pub(crate) fn fail(cause: VerdictKind, message: impl Into<String>) -> Self {
         Self::new(Judgement::Fail, cause, message)
     }
 
@@ -112,7 +117,7 @@ impl From<Failure> for Failed {
 impl Failed {
     /// A check of the test itself that does not hold: give the expected and the actual value.
     pub fn because(message: impl Into<String>) -> Self {
-        Failure::fail("check-failed", message).into()
+        Failure::fail(VerdictKind::CheckFailed, message).into()
     }
 
     /// A summary in one line.
@@ -124,17 +129,17 @@ impl Failed {
 impl<E: Error + 'static> From<E> for Failed {
     fn from(error: E) -> Self {
         if let Some(run) = (&error as &dyn Error).downcast_ref::<runner::Failure>() {
-            let failure = Failure::fail(run.kind().word(), run.kind().to_string());
+            let failure = Failure::fail(run.kind().verdict(), run.kind().to_string());
             return Self(Box::new(Inner { failure, run: Some(run.clone()) }));
         }
         let (cause, detector) = match (&error as &dyn Error).downcast_ref::<StepError>() {
-            Some(StepError::Panicked(fault)) => ("handler-panicked", Some(fault)),
-            Some(StepError::Hung(fault)) => ("handler-hung", Some(fault)),
-            Some(StepError::Died(fault)) => ("handler-died", Some(fault)),
+            Some(StepError::Panicked(fault)) => (VerdictKind::HandlerPanicked, Some(fault)),
+            Some(StepError::Hung(fault)) => (VerdictKind::HandlerHung, Some(fault)),
+            Some(StepError::Died(fault)) => (VerdictKind::HandlerDied, Some(fault)),
             Some(StepError::Nondeterministic(fault) | StepError::NotSerializable(fault)) => {
-                ("nondeterministic", Some(fault))
+                (VerdictKind::Nondeterministic, Some(fault))
             }
-            _ => ("check-failed", None),
+            _ => (VerdictKind::CheckFailed, None),
         };
         let mut failure = Failure::fail(cause, error.to_string());
         failure.detector = detector.map(|fault| format!("{} of {}", fault.handler, fault.node));
@@ -184,7 +189,7 @@ mod tests {
     #[test]
     fn a_panic_in_init_is_named() {
         let failure = started().unwrap_err().0.failure;
-        assert_eq!(failure.cause, "handler-panicked");
+        assert_eq!(failure.cause, VerdictKind::HandlerPanicked);
         assert_eq!(failure.detector.as_deref(), Some("init of server1"));
         assert!(failure.message.contains("part 1: start the election timer"), "{}", failure.message);
     }
@@ -198,8 +203,8 @@ mod tests {
         assert!(test(9).is_ok());
         let failed = test(10).unwrap_err();
         assert_eq!(
-            (failed.message(), failed.0.failure.cause.as_str()),
-            ("the server holds 10 bytes", "check-failed")
+            (failed.message(), failed.0.failure.cause),
+            ("the server holds 10 bytes", VerdictKind::CheckFailed)
         );
     }
 }

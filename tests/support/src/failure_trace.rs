@@ -1,10 +1,8 @@
 //! Records and saves the trace of a failure, and prints its events.
 
-use framework::testing::predicate::Unmet;
-use search::record::record;
-use search::{Results, Settings, Verdict};
+use search::{Query, Results, Settings, Verdict};
 use trace::TraceFile;
-use trace::file::{BlamedField, Origin};
+use trace::file::{BlamedField, Finding, Origin, VerdictKind};
 use trace::text::{self, Layout};
 
 use crate::context::{Context, StageContext};
@@ -52,26 +50,16 @@ pub(crate) fn trace_file(
         return None;
     }
     let origin = Origin { lab: context.lab.clone(), command: context.command(), ..Origin::default() };
-    let mut file = record(results, settings, origin, strategy)?;
-    if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
-        // The file contains the cause of the failure, which the verdict of a search does not know.
-        file.verdict.kind.clone_from(&failure.cause);
-        let name = failure.detector.clone().unwrap_or_default();
-        file.verdict.name = match (failure.cause.as_str(), &results.missed) {
-            // Of several goals, the one to which the trace leads nearest.
-            ("goal-not-found", Some(missed)) => missed.goals.first().map_or(name, |near| near.goal.clone()),
-            ("goal-lost", _) => format!("`{name}` is still possible"),
-            _ if name.is_empty() => "the checks of the test hold".to_owned(),
-            _ => name,
-        };
-        // The verdict of a violation has the invariant's name already.
-        let violation = Unmet::parse(&failure.message).filter(|_| failure.cause == "violated");
-        violation.map_or(&*failure.message, |it| it.but).clone_into(&mut file.verdict.reason);
-        let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
-        file.verdict.blame.extend(failure.waiting.iter().map(blamed));
-    }
     let rules = if failure.breaches.is_some() { &[] } else { &context.rules[..] };
-    replayer::explain(&mut file, results.trace.as_ref()?, rules, context.supervision);
+    let mut query = Query::new(settings.clone());
+    query.settings.supervision = context.supervision;
+    let mut file = replayer::record(&query, results, origin, rules, |file| {
+        strategy.clone_into(&mut file.search.strategy);
+        if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
+            add_cause(&mut file.verdict, failure, results);
+        }
+    })?;
+
     if let Some(breaches) = &failure.breaches {
         breaches.record(&mut file);
     }
@@ -80,6 +68,25 @@ pub(crate) fn trace_file(
     }
     file.set_test(context.test_origin());
     Some(file)
+}
+
+/// Writes the cause of a failure, which the verdict of its search does not know.
+fn add_cause(finding: &mut Finding, failure: &Failure, results: &Results) {
+    let name = failure.detector.clone().unwrap_or_default();
+    finding.kind = failure.cause;
+    finding.name = match (failure.cause, &results.missed) {
+        // Of several goals, the one to which the trace leads nearest.
+        (VerdictKind::GoalNotFound, Some(missed)) => {
+            missed.goals.first().map_or(name, |near| near.goal.clone())
+        }
+        (VerdictKind::GoalLost, _) => format!("`{name}` is still possible"),
+        _ if name.is_empty() => "the checks of the test hold".to_owned(),
+        _ => name,
+    };
+    finding.reason.clone_from(failure.reason.as_ref().unwrap_or(&failure.message));
+
+    let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
+    finding.blame.extend(failure.waiting.iter().map(blamed));
 }
 
 /// Saves a trace, and notes it in its failure.

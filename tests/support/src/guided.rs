@@ -7,6 +7,7 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Draw, Guidance, Predicate};
 use search::{Faults, Query, Random, Report, Settings, State, Strategy, Unsearched};
+use trace::file::VerdictKind;
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
@@ -172,7 +173,9 @@ impl SearchTest {
             }
         }
         let reason = "not decided: no healing run had anything to do, so progress was never checked";
-        reached.ok_or_else(|| Failure::new(Judgement::Inconclusive, "not-decided", reason.to_owned()).into())
+        reached.ok_or_else(|| {
+            Failure::new(Judgement::Inconclusive, VerdictKind::NotDecided, reason.to_owned()).into()
+        })
     }
 
     /// Begins the stage of a system, and returns its name. Fails if the failure of an earlier run repeats.

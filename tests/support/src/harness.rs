@@ -12,7 +12,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use format::{Header, Judgement, Line, TestRecord, VERSION};
 use libtest_mimic::{Arguments, FormatSetting, Trial};
 use supervisor::{CancelToken, Child};
-use trace::file::TestOrigin;
+use trace::file::{TestOrigin, VerdictKind};
 use trace::text::{self, UNCUT};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
@@ -360,7 +360,7 @@ impl Session {
 
         let outcome = outcome.unwrap_or_else(|error| {
             let message = format!("cannot start the test's process: {error}");
-            let failure = Some(Failure::fail("not-started", message));
+            let failure = Some(Failure::fail(VerdictKind::NotStarted, message));
             let answer = Answer { failure, ..Answer::default() };
             supervise::ProcessResult { answer, output: Vec::new(), elapsed: Duration::ZERO }
         });

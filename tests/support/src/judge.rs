@@ -3,6 +3,7 @@
 use format::Judgement;
 use framework::testing::Predicate;
 use search::{Budget, CanFinish, FinishAnswer, Results, Verdict};
+use trace::file::VerdictKind;
 
 use crate::context::StageContext;
 use crate::failed::Failure;
@@ -68,14 +69,14 @@ pub(crate) fn possible_stage(
         FinishAnswer::NotDecided { reason, .. } => Some(match &found.search.verdict {
             Verdict::Exhausted => {
                 let reason = format!("not decided whether `{}` is always possible: {reason}", goal.name());
-                Failure::new(Judgement::Inconclusive, "not-decided", reason)
+                Failure::new(Judgement::Inconclusive, VerdictKind::NotDecided, reason)
             }
             Verdict::BudgetSpent(_) | Verdict::Canceled => inconclusive(stage, &found.search),
             _ => failing(stage, &found.search, None),
         }),
         other => {
             let reason = format!("an answer unknown to this version: {other:?}");
-            Some(Failure::new(Judgement::Inconclusive, "not-decided", reason))
+            Some(Failure::new(Judgement::Inconclusive, VerdictKind::NotDecided, reason))
         }
     }
 }

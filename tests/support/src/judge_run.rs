@@ -9,6 +9,7 @@ use framework::testing::{Event, HandlerFault};
 use runner::{FailureKind, TimedEvent, Wait};
 use search::{Settings, Verdict};
 use trace::Model;
+use trace::file::VerdictKind;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
@@ -40,8 +41,11 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
     let shown =
         verdict.filter(|_| !test.context.verdict_only).and_then(|verdict| shortened(test, run, verdict));
     let message = shown.as_ref().map_or_else(|| kind.to_string(), |shown| shown.verdict.to_string());
-    let mut failure = Failure::fail(word(kind), message);
+    let mut failure = Failure::fail(cause(kind), message);
     failure.detector = detector(kind);
+    if let FailureKind::Violated { outcome, .. } = kind {
+        failure.reason = Some(outcome.reason().to_owned());
+    }
     failure.cluster = Some(format!("run/{}/{}", failure.cause, failure.detector.clone().unwrap_or_default()));
     describe(test, run, shown, failure)
 }
@@ -118,13 +122,11 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     failure
 }
 
-/// The word for the cause, the same as for a search where both have it.
-pub(crate) fn word(kind: &FailureKind) -> &'static str {
+/// The cause, the same as for a search where both have it.
+pub(crate) fn cause(kind: &FailureKind) -> VerdictKind {
     match kind {
-        FailureKind::NotSerializable(_) => "nondeterministic",
-        // The test requested something impossible: a mistake of the suite, or a client that never finishes a command.
-        FailureKind::Refused(_) => "refused",
-        other => other.word(),
+        FailureKind::NotSerializable(_) => VerdictKind::Nondeterministic,
+        other => other.verdict(),
     }
 }
 
@@ -137,8 +139,7 @@ pub(crate) fn detector(kind: &FailureKind) -> Option<String> {
         FailureKind::PredicatePanicked { predicate, .. } => Some(predicate.clone()),
         FailureKind::TimeUp { waited_for, .. } => Some(waited_for.clone()),
         FailureKind::Waited { .. } => Some("clients do not wait too long".to_owned()),
-        // Shown as "the system eventually stops sending messages".
-        FailureKind::TooManyEvents { .. } => Some("messages come to an end".to_owned()),
+        FailureKind::TooManyEvents { .. } => Some("the system eventually stops sending messages".to_owned()),
         _ => None,
     }
 }

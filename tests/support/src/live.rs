@@ -10,7 +10,6 @@ use search::Progress;
 use tools::Reminder;
 use trace::numbers::{counted, grouped};
 use trace::text::fit;
-use trace::titles::stage_title;
 
 use crate::context::locked;
 use crate::part::Test;
@@ -107,8 +106,8 @@ impl StatusLine {
 
 /// `stage 2, an entry is committed: 120,000 states, depth 9, 600,000 states/s, 12 % of the budget`.
 pub(crate) fn line(stage: Option<&LiveStage>, progress: &Progress) -> String {
-    let mut line = stage
-        .map_or_else(String::new, |stage| format!("stage {}, {}: ", stage.number, stage_title(&stage.name)));
+    let mut line =
+        stage.map_or_else(String::new, |stage| format!("stage {}, {}: ", stage.number, stage.name));
     line.push_str(&format!("{}, depth {}", counted(progress.states, "state"), progress.depth));
     let millis = progress.elapsed.as_millis();
     if let Some(rate) = (u128::from(progress.states) * 1000).checked_div(millis) {

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use format::Kind;
-use trace::titles::stage_title;
 
 use crate::failed::Failed;
 use crate::run_test::RunTest;
@@ -215,7 +214,7 @@ impl Part {
         let mut table = String::from("| test | points | what holds when it passes |\n|---|---|---|\n");
         for (at, test) in self.tests.iter().enumerate() {
             if let Some((_, title)) = self.sections.iter().find(|(first, _)| *first == at) {
-                table.push_str(&format!("| *{}* | | |\n", stage_title(title)));
+                table.push_str(&format!("| *{title}* | | |\n"));
             }
             table.push_str(&format!("| `{}` | {} | {} |\n", test.name, test.points, test.claim));
         }

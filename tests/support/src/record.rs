@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use format::{Judgement, StageRecord, TestRecord};
+use trace::file::VerdictKind;
 use trace::numbers::counted;
 use trace::text;
-use trace::titles::with_titles;
 
 use crate::diagnosis::{Diagnoser, Diagnosis};
 use crate::failed::{Failure, WIDTH};
@@ -79,9 +79,9 @@ impl Recorder<'_> {
             None => format!("{}/{}", test.name, failure.cause),
         });
         record.replayed = failure.replayed;
-        record.cause = Some(failure.cause.clone());
+        record.cause = Some(failure.cause.to_string());
 
-        if failure.cause == "nondeterministic" {
+        if failure.cause == VerdictKind::Nondeterministic {
             trace::code::hazards(&self.places.root, self.part.lab).iter().for_each(|hint| failure.say(hint));
         }
         let is_postponed = failure.is_postponed;
@@ -98,8 +98,9 @@ impl Recorder<'_> {
 
     /// Returns sentences as the lines of a block.
     fn indented(&self, sentences: impl Iterator<Item = String>) -> Vec<String> {
-        let wrap =
-            |sentence: String| text::wrapped(&text::one_line(&with_titles(&sentence)), WIDTH.min(self.width));
+        let wrap = |sentence: String| {
+            text::wrapped(&text::one_line(&text::in_words(&sentence)), WIDTH.min(self.width))
+        };
         sentences.flat_map(wrap).map(|line| format!("  {line}")).collect()
     }
 
@@ -157,7 +158,7 @@ fn earned(test: &Test, stages: &[StageRecord], passed: bool) -> u32 {
 fn never_ran(test: &Test, stages: &[StageRecord]) -> Option<Failure> {
     let (stage, _) = test.credits.iter().find(|(name, _)| !stages.iter().any(|stage| stage.name == *name))?;
     let message = format!("the test has points for a stage `{stage}`, which it does not have");
-    Some(Failure::fail("suite-error", message))
+    Some(Failure::fail(VerdictKind::SuiteError, message))
 }
 
 #[cfg(test)]

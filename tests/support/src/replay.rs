@@ -48,8 +48,8 @@ impl Replay {
                 let mut answer = ground.and_then(|ground| {
                     replayer::perform_with_rules(&ground, &context.rules, &self.job, cancel)
                 });
-                if let (Ok(Reply::Ran { trace, .. }), Some(limits)) = (&mut answer, limits) {
-                    limits.attach_to(trace);
+                if let Ok(Reply::Ran { limits: of_stage, .. }) = &mut answer {
+                    *of_stage = limits;
                 }
                 reply(context, &answer)
             }

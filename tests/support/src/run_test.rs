@@ -12,6 +12,7 @@ use framework::testing::predicate::Rule;
 use runner::{Ending, Mode, Observer, Run, Running, RunningHandler, Settings};
 use search::State;
 use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
+use trace::file::VerdictKind;
 
 use crate::context::Context;
 use crate::failed::{Failed, Failure};
@@ -209,7 +210,7 @@ fn watch(running: &Running, alive: &Weak<AtomicBool>, limit: Duration, until: Du
             };
             let message =
                 format!("handler hung: {what} has not returned for {limit:?}; look for an infinite loop");
-            return Some(Failure::fail("handler-hung", message).detected_by(hung.to_string()));
+            return Some(Failure::fail(VerdictKind::HandlerHung, message).detected_by(hung.to_string()));
         }
     }
 }

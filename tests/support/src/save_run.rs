@@ -34,7 +34,7 @@ pub(crate) fn repeatable(test: &RunTest, run: &runner::Failure) -> Option<Trace>
 pub(crate) fn inquiry<'a>(failure: &'a Failure, context: &'a Context, run: &runner::Trace) -> Inquiry<'a> {
     Inquiry {
         rules: &context.rules,
-        symptom: Some(symptom(&failure.cause, failure.detector.as_deref().unwrap_or_default())),
+        symptom: Some(symptom(failure.cause, failure.detector.as_deref().unwrap_or_default())),
         stage_start: last_note(run).map_or(0, |note| note.after_events as usize),
         onsets: &[],
         supervision: context.supervision,

@@ -4,6 +4,7 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Envelope, Event, Lab, LabOptions, Payload, Predicate, View};
 use search::{Budget, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
+use trace::file::VerdictKind;
 use trace::text::fit;
 
 use crate::context::{Context, StageContext};
@@ -232,7 +233,7 @@ impl Script {
     }
 
     fn fail(&self, message: String) -> Failed {
-        let mut failure = Failure::fail("check-failed", message);
+        let mut failure = Failure::fail(VerdictKind::CheckFailed, message);
         let results = results(Verdict::BudgetSpent(Budget::Depth), self.trace());
         let file = failure_trace::save_trace(&mut failure, &self.context, &self.settings, &results, "script");
         failure.events.extend(file.iter().flat_map(|file| failure_trace::events_of(&self.context, file)));

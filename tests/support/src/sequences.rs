@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use framework::testing::guard;
 pub use search::Random;
+use trace::file::VerdictKind;
 
 use crate::failed::{Failed, Failure};
 
@@ -87,7 +88,7 @@ fn run<C: Checked>(start: &C, inputs: &[C::Input]) -> Result<C, Failed> {
     let mut failure = match guard::catch(|| inputs.iter().try_for_each(|input| checked.step(*input))) {
         Ok(Ok(())) => return Ok(checked),
         Ok(Err(failed)) => failed.0.failure,
-        Err(panic) => Failure::fail("panicked", format!("panicked: {}", panic.text)),
+        Err(panic) => Failure::fail(VerdictKind::Panicked, format!("panicked: {}", panic.text)),
     };
     failure.say(format!("The sequence: {}.", checked.history().join(", ")));
     Err(failure.into())
@@ -140,7 +141,7 @@ mod tests {
     #[test]
     fn a_panic_is_reported_with_its_sequence() {
         let failure = check_one(&Sum::default(), vec![1, 0, 1]).unwrap_err().0.failure;
-        assert_eq!(failure.cause, "panicked");
+        assert_eq!(failure.cause, VerdictKind::Panicked);
         assert_eq!(failure.lines, ["The sequence: 0."]);
     }
 }

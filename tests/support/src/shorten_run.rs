@@ -12,7 +12,7 @@ use supervisor::Stopwatch;
 
 use crate::context::Context;
 use crate::diagnosis::{cause_of_rule, cause_of_verdict};
-use crate::judge_run::{detector, settings, word};
+use crate::judge_run::{cause, detector, settings};
 use crate::request::Request;
 use crate::run_test::RunTest;
 use crate::save_run::{REPEATED_MAX, STEPS_MAX, STEPS_MIN, repeatable};
@@ -119,14 +119,16 @@ fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Optio
     }
 
     let mut rules = context.rules.clone();
-    if detector(kind).is_some_and(|detector| explained.contains(&cause_of_verdict(word(kind), &detector))) {
+    if detector(kind)
+        .is_some_and(|detector| explained.contains(&cause_of_verdict(cause(kind).word(), &detector)))
+    {
         return Some((rules, STEPS_MIN));
     }
 
     let name = detector(kind).unwrap_or_default();
     let inquiry = Inquiry {
         rules: &context.rules,
-        symptom: Some(symptom(word(kind), &name)),
+        symptom: Some(symptom(cause(kind), &name)),
         stage_start: 0,
         onsets: &[],
         supervision: context.supervision,

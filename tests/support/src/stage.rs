@@ -381,7 +381,7 @@ impl Stage<'_, Perhaps> {
 
         results.goal_states.iter_mut().for_each(|state| state.end_stage(&self.name));
         if self.aim.is_situation {
-            self.test.situation(self.name.trim_end_matches(", perhaps"), !results.goal_states.is_empty());
+            self.test.situation(self.name.trim_end_matches(" (optional)"), !results.goal_states.is_empty());
         }
         Ok(match results.verdict {
             search::Verdict::GoalFound { goal } => {
@@ -486,7 +486,7 @@ impl Stage<'_, Covering> {
     fn cover_after_ticks(&mut self, start: &State, depth: u32) -> Result<(), Failed> {
         for Later { state, timeouts } in ticks::skipped(start, &self.settings.delivery) {
             let ticks = state.depth() - start.depth() - timeouts;
-            let name = format!("{}, not counting {ticks} ticks", trace::titles::stage_title(&self.name));
+            let name = format!("{}, not counting {ticks} ticks", self.name);
             let stage = Stage { settings: self.settings.clone(), ..Stage::new(self.test, &name) };
             stage.max_depth(depth.saturating_add(ticks)).bounded(STATES_AFTER_TICKS).cover(&[state])?;
         }

@@ -5,6 +5,7 @@ use framework::Address;
 use framework::testing::Predicate;
 use framework::testing::predicate::Unmet;
 use search::{Budget, Results, State, Trap, Verdict};
+use trace::file::VerdictKind;
 use trace::numbers::counted;
 use trace::text::fit;
 
@@ -36,7 +37,7 @@ pub(crate) fn goal_lost(
         Some(event) => format!("`{goal}` is never possible again after this event: {event}"),
         None => format!("`{goal}` is not possible from where this stage starts"),
     };
-    let mut failure = Failure::fail("goal-lost", message).detected_by(goal);
+    let mut failure = Failure::fail(VerdictKind::GoalLost, message).detected_by(goal);
     failure.cluster = Some(format!("{}/goal-lost/{goal}", stage.name));
     failure.lines = extent(results);
     let rest = match trap.at_rest {
@@ -54,7 +55,7 @@ pub(crate) fn goal_lost(
 /// The failure of a stage with a violation or a faulty handler.
 pub(crate) fn failing(stage: &StageContext<'_>, results: &Results, replayed: Option<State>) -> Failure {
     let verdict = &results.verdict;
-    let mut failure = Failure::fail(verdict.word(), verdict.to_string());
+    let mut failure = Failure::fail(verdict.kind(), verdict.to_string());
     failure.detector = detector(verdict);
     if replayed.is_some() {
         failure.replayed = true;
@@ -85,7 +86,7 @@ pub(crate) fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck:
     let message = Unmet { verdict: "goal not found", expected: &goals.join(", or: "), but }.to_string();
 
     let goals = goals.join("` or `");
-    let mut failure = Failure::fail("goal-not-found", message).detected_by(goals.clone());
+    let mut failure = Failure::fail(VerdictKind::GoalNotFound, message).detected_by(goals.clone());
     failure.cluster = Some(format!("{}/goal-not-found/{goals}", stage.name));
     failure.lines = extent(results);
     if is_spent && is_stuck {
@@ -132,7 +133,7 @@ pub(crate) fn inconclusive(stage: &StageContext<'_>, results: &Results) -> Failu
         ),
         other => other.to_string(),
     };
-    let mut failure = Failure::new(Judgement::Inconclusive, verdict.word(), message);
+    let mut failure = Failure::new(Judgement::Inconclusive, verdict.kind(), message);
     failure.cluster = Some(format!("{}/{}", stage.name, verdict.word()));
     failure.lines = extent(results);
     failure.lines.extend(crate::text::coverage(&results.coverage, stage.context.notes));

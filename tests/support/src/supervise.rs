@@ -13,6 +13,7 @@ use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
 use supervisor::{CancelToken, Cause, Death, Output, Supervisor};
+use trace::file::VerdictKind;
 
 use crate::channel;
 use crate::context::HANDLER_TIME;
@@ -108,7 +109,7 @@ pub(crate) fn run(
         answer.failure = Some(if death.cause.is_shortage() {
             died(death, request.memory_mib)
         } else {
-            Failure::fail("nondeterministic", message)
+            Failure::fail(VerdictKind::Nondeterministic, message)
         });
     }
     let output = lines(&supervised.stdout).into_iter().chain(lines(&supervised.stderr)).collect();
@@ -132,14 +133,14 @@ fn lines(output: &Output) -> Vec<String> {
 /// The failure of a process that ended without an answer.
 fn died(death: &Death, memory_mib: u64) -> Failure {
     let cause = match &death.cause {
-        Cause::StackOverflow => "stack-overflow",
-        Cause::OutOfMemory => "out-of-memory",
-        Cause::Aborted(_) => "aborted",
-        Cause::Exited(_) => "exited",
-        Cause::Hung(_) if death.at.is_some() => "handler-hung",
-        Cause::Hung(_) => "timed-out",
-        Cause::TimeOver(_) => "timed-out",
-        _ => "killed",
+        Cause::StackOverflow => VerdictKind::StackOverflow,
+        Cause::OutOfMemory => VerdictKind::OutOfMemory,
+        Cause::Aborted(_) => VerdictKind::Aborted,
+        Cause::Exited(_) => VerdictKind::Exited,
+        Cause::Hung(_) if death.at.is_some() => VerdictKind::HandlerHung,
+        Cause::Hung(_) => VerdictKind::TimedOut,
+        Cause::TimeOver(_) => VerdictKind::TimedOut,
+        _ => VerdictKind::Killed,
     };
     let who = match &death.at {
         Some(note) if note.node.is_empty() => note.text.clone(),

@@ -10,6 +10,7 @@ use std::{env, fs};
 use format::{Edition, Handout};
 use tempfile::TempDir;
 use testkit::{Judgement, TestRecord};
+use trace::file::VerdictKind;
 
 /// A workspace for one test.
 fn folder() -> TempDir {
@@ -162,7 +163,10 @@ fn the_first_failure_and_its_trace_do_not_wait_for_later_tests() {
     running.wait().unwrap();
 
     assert!(has_cause);
-    assert_eq!(trace::TraceFile::load(&dir.path().join(trace.unwrap())).unwrap().verdict.kind, "violated");
+    assert_eq!(
+        trace::TraceFile::load(&dir.path().join(trace.unwrap())).unwrap().verdict.kind,
+        VerdictKind::Violated
+    );
 }
 
 #[test]
@@ -401,7 +405,7 @@ fn traces_can_be_stepped_through() {
         // A run names the way in which its handler died.
         let cause =
             record.cause.as_deref().map(|cause| if cause == "exited" { "handler-died" } else { cause });
-        assert_eq!(Some(&*trace.verdict.kind), cause, "{}", record.test);
+        assert_eq!(Some(trace.verdict.kind.word()), cause, "{}", record.test);
         assert_eq!(record.steps, Some(trace.history.len() + trace.steps.len()), "{}", record.test);
     }
     for run in whole().records.iter().filter(|r| r.test.contains("_run_") && r.verdict != Judgement::Pass) {

@@ -87,7 +87,7 @@ impl Demo {
     /// # Errors
     ///
     /// When a node cannot be started, or the settings do not combine.
-    pub fn find(&self) -> io::Result<(Results, Option<TraceFile>)> {
+    pub fn find(&self, rules: &[Rule]) -> io::Result<(Results, Option<TraceFile>)> {
         let start = State::supervised(&self.system, self.settings.supervision).map_err(io::Error::other)?;
         let mut query = Query::new(self.settings.clone());
         let results = query.run(&start).map_err(io::Error::other)?.results;
@@ -95,7 +95,7 @@ impl Demo {
         query.reachable.clone_from(&self.goals);
         let origin =
             Origin { lab: self.name.to_owned(), command: self.command.to_owned(), ..Origin::default() };
-        let trace = query.record(&results, origin);
+        let trace = replayer::record(&query, &results, origin, rules, |_| {});
         Ok((results, trace))
     }
 
@@ -115,15 +115,14 @@ impl Demo {
 
         self.settings.cancel = process.cancel.clone();
         self.settings.supervision = process.supervision;
-        let (results, mut trace) = match self.find() {
+        let (results, mut trace) = match self.find(rules) {
             Ok(found) => found,
             Err(error) => {
                 console.error(&error);
                 return ExitCode::Internal;
             }
         };
-        if let Some((file, found)) = trace.as_mut().zip(results.trace.as_ref()) {
-            replayer::explain(file, found, rules, process.supervision);
+        if let Some(file) = &mut trace {
             trace::code::complete(file, &source_root(console));
         }
         let saved = trace.as_ref().and_then(|trace| save(trace, path, console));

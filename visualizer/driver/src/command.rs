@@ -137,6 +137,7 @@ mod tests {
     use models::register::Register;
     use tempfile::TempDir;
     use trace::TraceFile;
+    use trace::file::VerdictKind;
 
     use super::*;
 
@@ -554,7 +555,7 @@ mod tests {
         insta::assert_snapshot!(out.lines().next().unwrap(), @"deadlock: no event can change the state; `all writers are done` does not hold");
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-stuck.json")).unwrap();
-        assert_eq!(trace.verdict.kind, "stuck");
+        assert_eq!(trace.verdict.kind, VerdictKind::Stuck);
         assert_eq!((run("search --stuck").0, run("search --stuck --lose 0").0), (11, 0));
     }
 
@@ -603,7 +604,7 @@ mod tests {
         insta::assert_snapshot!(out.lines().next().unwrap(), @r#"livelock; expected: all writers are done; but: the last 4 events repeat forever, and `all writers are done` does not hold; a duplicate of Write { text: "from-2" } from client2 to server1 would have an effect, but the network need not deliver one"#);
         insta::assert_snapshot!(counterexample(&out));
         let trace = TraceFile::load(&here.path().join("target/traces/register-livelock.json")).unwrap();
-        assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 4));
+        assert_eq!((trace.verdict.kind, trace.verdict.round), (VerdictKind::Livelock, 4));
 
         let (code, out, _) = run("search --livelock --clients 2 --mood fickle --lose 0 --max-depth 3 -v");
         assert_eq!(code, 20);

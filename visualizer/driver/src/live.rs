@@ -12,7 +12,6 @@ use search::{CancelToken, State};
 use supervisor::{Activity, Supervision};
 use trace::file::{Encoded, TraceFile};
 use trace::question::{Job, Reply, Setup};
-use trace::titles::Names;
 
 use crate::{options, set_up};
 
@@ -24,11 +23,7 @@ pub fn perform(
     supervision: &'static Supervision,
 ) -> Result<Reply, String> {
     let (ground, rules) = ground(lab, job, supervision)?;
-    let mut reply = replayer::perform_with_rules(&ground, &rules, job, cancel)?;
-    if let Reply::Ran { trace, .. } = &mut reply {
-        Names::of_lab(lab).record(trace);
-    }
-    Ok(reply)
+    replayer::perform_with_rules(&ground, &rules, job, cancel)
 }
 
 /// Returns the system of a job, and its explaining rules.

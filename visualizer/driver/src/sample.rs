@@ -150,7 +150,7 @@ fn random(seed: u64, steps: usize) -> TraceFile {
 }
 
 fn demo() -> TraceFile {
-    Demo::of_paxos("cargo lab demo", &[], paxos::demo()).find().unwrap().1.unwrap()
+    Demo::of_paxos("cargo lab demo", &[], paxos::demo()).find(&[]).unwrap().1.unwrap()
 }
 
 /// Compares the sample traces with newly recorded ones; with `UPDATE_SAMPLES=1`, writes them.

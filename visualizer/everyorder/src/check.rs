@@ -12,7 +12,7 @@ use foreign::{CheckError, Host, Hosted, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use search::{Disk, Query, Results, Settings, Start, Strategy, Syntax, Verdict};
-use trace::titles::{self, Names};
+use trace::text::in_words;
 
 use crate::drawn::{self, Prepared, Systems};
 use crate::model::Model;
@@ -66,7 +66,6 @@ pub struct Check {
     job: Job,
     foreign: Option<(Identity, Build)>,
     systems: Rc<[Prepared]>,
-    names: Names,
 }
 
 // The method for each option of the command. A new option does not compile until it has one, or is listed among those without.
@@ -115,12 +114,7 @@ const _: fn(Check, SearchOption) -> Check = |check, option| match option {
 impl Check {
     /// A check of a model. Its traces can be shown and exported.
     pub fn new(model: Model) -> Self {
-        Self {
-            job: Job::new(model.into_setup()),
-            foreign: None,
-            systems: Rc::default(),
-            names: Names::AsWritten,
-        }
+        Self { job: Job::new(model.into_setup()), foreign: None, systems: Rc::default() }
     }
 
     /// A check of a [`Protocol`](crate::Protocol). Its traces can also be replayed by the protocol's program.
@@ -150,12 +144,7 @@ impl Check {
             Err(panicked) => panic!("{panicked}"),
         };
         let systems = drawn::prepare(protocol, &given, &options).into();
-        Self {
-            job: Job::of(protocol, options, setup),
-            foreign: None,
-            systems,
-            names: Names::of_lab(protocol),
-        }
+        Self { job: Job::of(protocol, options, setup), foreign: None, systems }
     }
 
     /// A check of [foreign nodes](::foreign), which audits their views and confirms each counterexample on new objects. `build` is
@@ -381,10 +370,12 @@ impl Check {
     #[track_caller]
     pub fn assert_violates(self, name: &str) {
         let report = self.run();
-        let is_it = |found: &Results| matches!(&found.verdict, Verdict::Violated { invariant, .. } if titles::means(name, invariant));
+        // A report has words for the formula of a combined predicate.
+        let means = |found: &str| name == found || name == in_words(found);
+        let is_it = |found: &Results| matches!(&found.verdict, Verdict::Violated { invariant, .. } if means(invariant));
         let violated = Vec::from_iter(report.violated());
         assert!(
-            report.failures.iter().any(is_it) || violated.iter().any(|found| titles::means(name, found)),
+            report.failures.iter().any(is_it) || violated.iter().any(|found| means(found)),
             "expected a violation of `{name}`, but found {violated:?}:\n{report}"
         );
     }
@@ -409,7 +400,7 @@ impl Check {
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
         settings.progress.get_or_insert_with(|| {
-            notices::progress(name.clone(), Arc::clone(running.insert(Arc::default())), self.names)
+            notices::progress(name.clone(), Arc::clone(running.insert(Arc::default())))
         });
 
         let system = &self.job.setup.scenario.system;
@@ -424,14 +415,12 @@ impl Check {
             Some(foreign) => foreign,
             None => system,
         };
-        let mut answer = match self.job.run(start, &Systems { prepared: &self.systems, job: &self.job }, true)
-        {
+        let answer = match self.job.run(start, &Systems { prepared: &self.systems, job: &self.job }, true) {
             Ok(answer) => answer,
             Err(error) => panic!("{error}"),
         };
 
-        answer.record_names(self.names);
-        let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods, self.names);
+        let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods);
         for note in foreign.map(|foreign| foreign.notes.into_inner()).unwrap_or_default() {
             if answer.report.notes.contains(&note) && !summary.notes.contains(&note) {
                 summary.notes.push(note);

@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
-use trace::titles::Names;
+use trace::text::in_words;
 
 /// The prefix of the inner crates' names in the public checker.
 pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
@@ -73,7 +73,7 @@ pub(crate) fn weaker_links(name: &str) {
 }
 
 /// Prints whole lines with the test's name, since tests run side by side. `running` describes the present search.
-pub(crate) fn progress(name: String, running: Arc<Mutex<String>>, names: Names) -> ProgressCallback {
+pub(crate) fn progress(name: String, running: Arc<Mutex<String>>) -> ProgressCallback {
     // A check may consist of many short searches, each with a clock of its own.
     let begun = Instant::now();
     let last = AtomicU64::new(0);
@@ -89,7 +89,7 @@ pub(crate) fn progress(name: String, running: Arc<Mutex<String>>, names: Names) 
                 Some(seconds(elapsed)),
             ];
             let line = facts.into_iter().flatten().collect::<Vec<_>>().join(", ");
-            let search = names.show(&running.lock().unwrap_or_else(PoisonError::into_inner));
+            let search = in_words(&running.lock().unwrap_or_else(PoisonError::into_inner));
             let _closed = writeln!(io::stderr(), "{name}: {search}: {line}");
         }
     })

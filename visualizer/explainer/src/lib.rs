@@ -1,6 +1,6 @@
 //! Turns the trace of a failure into its explanation, for commands, tests, checks and the grader.
 //!
-//! The trace comes from the process that has the nodes, with the first wrong step in it (`replayer::explain`). [`explain`] adds the lines
+//! The trace comes from the process that has the nodes, with the first wrong step in it (`replayer::record`). [`explain`] adds the lines
 //! that ran, if it may build the lab with coverage counters. This crate runs no handler itself.
 
 mod answer;

@@ -15,12 +15,11 @@ use trace::{code, text};
 /// The count of each line that has code, by file.
 type Counts = BTreeMap<String, BTreeMap<usize, u64>>;
 
-pub(crate) fn definition() -> Command {
+pub(crate) fn options(command: Command) -> Command {
     let lcov = Arg::new("lcov").long("lcov").value_name("FILE").value_parser(value_parser!(PathBuf));
     let suites = Arg::new("suite").value_name("SUITE").num_args(1..).required(true);
     let tests = Arg::new("tests").value_name("FILTER").num_args(0..).last(true);
-    Command::new("coverage")
-        .about("List your lines that no test of a suite reaches, and write lcov")
+    command
         .arg(suites.help("A suite, such as `part3`; with several, a line counts if any of them reaches it"))
         .arg(lcov.help("Where to write lcov, instead of `target/lab-coverage/lcov.info`"))
         .arg(tests.help("Arguments for the suites, to run only some tests"))

@@ -19,9 +19,8 @@ const FOLDER: &str = "target/lab-debug";
 /// `step` stays out of the standard library and of collections.
 const GDB_SETTINGS: &str = "set print thread-events off\nset print pretty on\nset pagination off\nskip -rfunction ^(core|alloc|std|imbl)::\n";
 
-pub(crate) fn definition() -> Command {
-    Command::new("debug")
-        .about("Stop gdb or lldb in the handler of one event of a saved trace")
+pub(crate) fn options(command: Command) -> Command {
+    command
         .arg(Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).help(crate::TRACE_HELP))
         .arg(
             Arg::new("step")

@@ -17,12 +17,11 @@ const BLOCK_WIDTH: usize = 98;
 /// The lines of the short listing. With the command and the next prompt, they fill a terminal of 24.
 const SCREEN_LINES: usize = 22;
 
-pub(crate) fn definition() -> Command {
+pub(crate) fn options(command: Command) -> Command {
     let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf));
     let against =
         Arg::new("against").long("against").value_name("PROGRAM").value_parser(value_parser!(PathBuf));
-    Command::new("locate")
-        .about("List the lines that ran in the wrong step of a saved trace, and store them in it")
+    command
         .arg(file.help(crate::TRACE_HELP))
         .arg(Arg::new("all").long("all").action(ArgAction::SetTrue).help("List every function that ran"))
         .arg(against.help(

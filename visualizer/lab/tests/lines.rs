@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use trace::TraceFile;
+use trace::file::VerdictKind;
 
 fn lab(arguments: &[&str]) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -37,7 +38,7 @@ fn counters_show_the_lines_that_ran_and_those_that_did_not() {
     // The reference has no counterexample, so the path to a goal stands for one.
     lab(&["search", "pingpong", "--until-goal", "--trace", trace.to_str().unwrap()]);
     let mut file = TraceFile::load(&trace).unwrap();
-    file.verdict.kind = "violated".to_owned();
+    file.verdict.kind = VerdictKind::Violated;
     file.set_wrong_step(Some(&trace::file::WrongStep::new(1, "a rule", "the server answered")));
     file.save(&trace).unwrap();
     let short = lab(&["locate", trace.to_str().unwrap()]);

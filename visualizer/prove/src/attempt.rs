@@ -12,7 +12,7 @@ use search::{Results, Settings, State, Status, Verdict};
 use serde::{Deserialize, Serialize};
 use shell::{Console, ExitCode};
 use supervisor::{Child, Progress};
-use trace::titles::Names;
+use trace::text::in_words;
 
 use crate::provable::Provable;
 
@@ -123,7 +123,6 @@ impl Attempt<'_, '_> {
     fn by_superset(&mut self) -> Result<Outcome, ExitCode> {
         let job = &self.search.job;
         let settings = &job.query.settings;
-        let names = Names::of_lab(self.provable.lab());
         let problem = match self.provable.problem(job) {
             Ok(problem) => problem,
             Err(feature) => return Ok(Outcome::Unsupported(feature)),
@@ -136,7 +135,7 @@ impl Attempt<'_, '_> {
             Ok(proof) => return Ok(self.proved(Method::Superset, proof.unreachable)),
             Err(Stop::Suspected(suspicion)) => suspicion,
             Err(Stop::ReadsTooMuch(name)) => {
-                return Ok(Outcome::Unsupported(names.show(&format!("the property `{name}`"))));
+                return Ok(Outcome::Unsupported(in_words(&format!("the property `{name}`"))));
             }
             Err(Stop::Unsupported(feature)) => return Ok(Outcome::Unsupported(feature)),
             Err(Stop::Interrupted) => {
@@ -151,7 +150,7 @@ impl Attempt<'_, '_> {
             return self.failed(results);
         }
 
-        let problem = names.show(&suspicion.problem);
+        let problem = in_words(&suspicion.problem);
         Ok(if suspicion.is_nondeterminism {
             Outcome::Nondeterministic(problem)
         } else {

@@ -8,7 +8,6 @@ use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use portable::output;
 use shell::Console;
 use shell::ExitCode;
-use trace::TraceFile;
 use trace::model::Model;
 use trace::model::expression::Expression;
 use trace::model::label::count;
@@ -99,7 +98,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         }
     };
     let from = console.trace_file(&path);
-    let trace = match TraceFile::load(&from) {
+    let trace = match crate::stored::load(&from) {
         Ok(trace) => trace,
         Err(error) => {
             console.error(error);

@@ -1,8 +1,7 @@
 //! Traces for others: without their ending, without the reason, or without names.
 
 use trace::Model;
-use trace::file::{EXPLORED, Finding, Network, TraceFile};
-use trace::titles::Names;
+use trace::file::{Finding, Network, TraceFile, VerdictKind};
 
 use crate::live::doubt::{doubt, set_finding};
 use crate::live::tree::Tree;
@@ -57,8 +56,8 @@ impl Cut {
                 // A branch may continue after its violation.
                 let mut tree = Tree::new("", trace.steps.clone());
                 tree.preferred.clone_from(&trace.verdict.name);
-                let found = Some(tree.finding(0, &trace)).filter(|it| it.kind == "violated");
-                let (kind, name) = (EXPLORED.to_owned(), "what happens next?".to_owned());
+                let found = Some(tree.finding(0, &trace)).filter(|it| it.kind == VerdictKind::Violated);
+                let (kind, name) = (VerdictKind::Explored, "what happens next?".to_owned());
                 set_finding(&mut trace, found.unwrap_or(Finding { kind, name, ..Finding::default() }));
             }
         }
@@ -79,9 +78,7 @@ impl Cut {
                 earlier.notes.iter_mut().for_each(|note| note.by.clear());
                 trace.set_earlier(Some(&earlier));
             }
-            let names = Names::of_trace(&trace);
             trace.origin.command.clear();
-            names.record(&mut trace);
         }
         // Values to which only the missing parts referred are left out, too.
         Ok(crate::live::compact(&trace))
@@ -145,6 +142,9 @@ mod tests {
         trace.steps.push(trace.steps[trace.steps.len() - 1].clone());
         trace.set_outside(true);
         let verdict = Cut { until, ..Cut::default() }.apply(trace).unwrap().verdict;
-        assert!(verdict.kind == "violated" && verdict.reason.contains("perhaps no bug"), "{verdict:?}");
+        assert!(
+            verdict.kind == VerdictKind::Violated && verdict.reason.contains("perhaps no bug"),
+            "{verdict:?}"
+        );
     }
 }

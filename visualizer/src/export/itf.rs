@@ -34,7 +34,7 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
             format: "ITF",
             format_description: "https://apalache-mc.org/docs/adr/015adr-trace.html",
             source: name,
-            status: &verdict.kind,
+            status: verdict.kind.word(),
             description: if verdict.is_absence() {
                 verdict.reason.clone()
             } else {

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use trace::file::{EXPLORED, Happening};
+use trace::file::{Happening, VerdictKind};
 use trace::model::Model;
 use trace::model::cause::Cause;
 use trace::model::line::harmless;
@@ -58,7 +58,7 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
     let finding = model.first_violation();
     write_after(model, 0, &names, out)?;
     for step in 1..=model.len() {
-        let here = step == finding && model.file().verdict.kind != EXPLORED;
+        let here = step == finding && model.file().verdict.kind != VerdictKind::Explored;
         // No step shows what did not happen.
         let is_framed = here && !model.file().verdict.is_absence();
         if is_framed {
@@ -118,7 +118,7 @@ fn write_step(model: &Model, step: usize, names: &[String], out: &mut Output) ->
         }
     }
     if let Some(fault) = &happened.fault {
-        writeln!(out, "    Note over {name}: {}", text(fault, REASON_MAX))?;
+        writeln!(out, "    Note over {name}: {}", text(&fault.to_string(), REASON_MAX))?;
     }
     Ok(())
 }

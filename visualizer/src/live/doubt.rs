@@ -1,6 +1,6 @@
 //! The warning that a failure may be no bug. A session decides whether a branch is [outside](TraceFile::is_outside) its settings.
 
-use trace::file::{Finding, TraceFile};
+use trace::file::{Finding, TraceFile, VerdictKind};
 
 /// The warning for a failure that is outside the settings of its search.
 pub(crate) const DOUBT: &str = "perhaps no bug: the test or search may not allow these events";
@@ -12,7 +12,7 @@ pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
 
 /// Whether a finding may come from an assumption: that of an invariant, or that of a handler which asserts or waits for something.
 pub(crate) fn may_assume_settings(finding: &Finding) -> bool {
-    finding.kind == "violated" || finding.kind.starts_with("handler-")
+    finding.kind == VerdictKind::Violated || finding.kind.is_of_handler()
 }
 
 /// Gives a trace a new finding. Its reason begins with the warning, if that applies, so that every reader of the file shows it.

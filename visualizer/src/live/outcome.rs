@@ -1,7 +1,7 @@
 //! Decides whether today's code still has the failure of a saved trace.
 
 use shell::ExitCode;
-use trace::file::{EXPLORED, TraceFile};
+use trace::file::{TraceFile, VerdictKind};
 use trace::question::{Job, RERUN, Reply, Setup};
 use trace::text::{fit, one_line, verdict};
 
@@ -20,7 +20,7 @@ pub(crate) struct Outcome {
 pub(crate) fn shows_failure(trace: &TraceFile) -> bool {
     let finding = Tree::new("", trace.steps.clone()).finding(0, trace);
     // A replay runs each handler once, so it does not see nondeterminism.
-    !matches!(finding.kind.as_str(), EXPLORED | "goal-found" | "nondeterministic")
+    !matches!(finding.kind, VerdictKind::Explored | VerdictKind::GoalFound | VerdictKind::Nondeterministic)
 }
 
 impl Outcome {
@@ -35,7 +35,7 @@ impl Outcome {
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));
         }
 
-        let had_failure = !matches!(old.verdict.kind.as_str(), EXPLORED | "goal-found");
+        let had_failure = old.verdict.kind.is_failure();
         if had_failure && old.test().is_some() {
             let job = Job { setup: Setup::Arguments(vec![RERUN.to_owned()]), ..Job::of_events(old, 0..0) };
             return match engine.start(job).wait() {

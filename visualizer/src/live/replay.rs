@@ -1,11 +1,11 @@
 //! Compares a saved trace with a new run of its events with today's code.
 
-use trace::file::EXPLORED;
+use trace::file::VerdictKind;
 use trace::file::{Finding, Happening, MessageId, NodeState, Step, TraceFile, Truth};
 use trace::model::Model;
 use trace::model::diff::{FieldChange, Sign, changes, timer_changes};
 use trace::question::Stuck;
-use trace::titles::Names;
+use trace::text::in_words;
 
 use super::splice::Splice;
 use super::tree::Tree;
@@ -97,7 +97,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     let now = tree.finding(0, &today);
     // The test says the rest.
     if old.test().is_none() || super::shows_failure(old) {
-        said.extend(verdicts(&old.verdict, &now, Names::of_trace(old)));
+        said.extend(verdicts(&old.verdict, &now));
     }
     let same = same_start.then(|| differing.unwrap_or(ran));
     if !same_start {
@@ -117,7 +117,6 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     today.search = old.search.clone();
     today.origin = old.origin.clone();
     today.set_test(old.test());
-    Names::of_trace(old).record(&mut today);
     today.set_stages(&old.stages());
     Compared {
         file: today,
@@ -208,7 +207,7 @@ fn step_differences(file: &TraceFile, now: &Step, then: &Step) -> Vec<String> {
             (from[place], to[place]) = (a.clone(), b.clone());
             lines.extend(differences(file, &from, &to));
         }
-        (None, _) => lines.push(format!("  {}", now.fault.clone().unwrap_or_default())),
+        (None, _) => lines.push(format!("  {}", now.fault.clone().map(String::from).unwrap_or_default())),
         (_, None) => lines.push("  its handler failed, and fails no more".to_owned()),
     }
     let text = |ids: &[MessageId]| {
@@ -226,24 +225,24 @@ fn step_differences(file: &TraceFile, now: &Step, then: &Step) -> Vec<String> {
 }
 
 /// Compares the recorded finding with today's.
-fn verdicts(then: &Finding, now: &Finding, names: Names) -> Option<String> {
-    let text = |finding: &Finding| match finding.kind.as_str() {
-        "goal-found" => format!("`{}` holds", names.show(&finding.name)),
-        "violated" => format!("`{}` is violated", names.show(&finding.name)),
-        EXPLORED => "nothing is violated".to_owned(),
-        _ => finding.kind_in_words(),
+fn verdicts(then: &Finding, now: &Finding) -> Option<String> {
+    let text = |finding: &Finding| match finding.kind {
+        VerdictKind::GoalFound => format!("`{}` holds", in_words(&finding.name)),
+        VerdictKind::Violated => format!("`{}` is violated", in_words(&finding.name)),
+        VerdictKind::Explored => "nothing is violated".to_owned(),
+        _ => finding.kind.in_words(),
     };
-    if then.kind == EXPLORED && now.kind == EXPLORED {
+    if then.kind == VerdictKind::Explored && now.kind == VerdictKind::Explored {
         return None;
     }
     let same = then.kind == now.kind
-        && (then.name == now.name || !matches!(now.kind.as_str(), "violated" | "goal-found"));
+        && (then.name == now.name || !matches!(now.kind, VerdictKind::Violated | VerdictKind::GoalFound));
     Some(if same {
         format!("the same result as in the saved trace: {}", text(now))
-    } else if then.kind == "stuck" && now.kind == "goal-found" {
+    } else if then.kind == VerdictKind::Stuck && now.kind == VerdictKind::GoalFound {
         // A goal may hold in a deadlock, if the model has end states of its own.
         "recorded: deadlock; only a search can say whether it still is so".to_owned()
-    } else if then.is_absence() && now.kind == EXPLORED {
+    } else if then.is_absence() && now.kind == VerdictKind::Explored {
         format!("recorded: {}; only the test can say whether it still is so", text(then))
     } else {
         format!("recorded: {}; now: {}", text(then), text(now))

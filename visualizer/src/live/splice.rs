@@ -121,7 +121,7 @@ pub(crate) fn compact(file: &TraceFile) -> TraceFile {
         notes: file.notes.clone(),
         marks: file.marks.clone(),
         view: file.view.clone(),
-        unknown: file.unknown.clone(),
+        optional: file.optional.clone(),
         ..TraceFile::default()
     };
     let mut splice = Splice::new(file, &mut into);

@@ -13,6 +13,7 @@ use pingpong::PingPong;
 use serde::{Deserialize, Serialize};
 use supervisor::{CancelToken, Supervision};
 use trace::TraceFile;
+use trace::file::VerdictKind;
 use trace::model::Model;
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::sample;
@@ -97,7 +98,7 @@ fn a_mistake_is_found_minimized_reordered_and_saved() {
     let (text, errors) = said(&mut session, &format!("note why; save {}", path.display()));
     assert_eq!(errors, 0, "{text}");
     let saved = TraceFile::load(&path).unwrap();
-    assert_eq!((saved.steps.len(), saved.verdict.kind.as_str(), saved.notes.len()), (5, "violated", 1));
+    assert_eq!((saved.steps.len(), saved.verdict.kind, saved.notes.len()), (5, VerdictKind::Violated, 1));
     assert_eq!(saved.origin.command, "cargo lab explore register --clients 2");
     assert_eq!(compact(&saved), saved, "nothing is in it that it does not need");
     let opened = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap();
@@ -439,7 +440,7 @@ fn a_step_past_a_prune_is_outside_a_test() {
         let truth = trace::file::Truth { holds: Some(prunes), ..Default::default() };
         file.steps.iter_mut().for_each(|step| step.truth.push(truth.clone()));
         let (tree, engine) = (super::tree::Tree::new("main", file.steps.clone()), Inside(Arc::new(Register)));
-        let session = Session::live(file, tree, Box::new(engine), Setup::Arguments(Vec::new()), 0);
+        let session = Session::live(file, tree, Box::new(engine), Setup::Arguments(Vec::new()), 0, None);
         assert_eq!(session.model().file().is_outside(), expected);
     }
 }
@@ -576,7 +577,7 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     let mut file = sample::violated();
     file.steps.pop();
     (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
-    file.verdict.kind = "time-up".to_owned();
+    file.verdict.kind = VerdictKind::TimeUp;
     let mut session = shown(Register, file.clone());
     assert_eq!(session.model().verdict_place(), "some time after");
     let (text, errors) = said(&mut session, "last; crash server1; switch main; last; drop m1; switch main");
@@ -593,7 +594,7 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     };
     let (main, branch) = (saved("main"), saved("main.1"));
     assert_eq!((main.verdict, main.search), (file.verdict, file.search));
-    assert!(branch.is_of_run() && branch.verdict.kind == "explored");
+    assert!(branch.is_of_run() && branch.verdict.kind == VerdictKind::Explored);
 }
 
 #[test]
@@ -692,7 +693,7 @@ fn an_irrelevant_order_is_reported() {
     assert_eq!(said(&mut session, "deliver m1; back; deliver m2; deliver m1; deliver m1").1, 0);
     let file = session.model().file();
     let (way, dropped) = super::way(file, &file.steps, None, []);
-    let predicate = "clients got the expected results".to_owned();
+    let predicate = "every client gets the right results".to_owned();
     let ask = Ask::Orders { races: vec![(1, 3), (9, 12)], predicate };
     let arguments = ["--clients", "2", "--pings", "1"].map(str::to_owned).to_vec();
     let job = Job { setup: Setup::Arguments(arguments), way, from: 0, dropped, ask };
@@ -723,7 +724,7 @@ fn jobs_and_replies_are_json() {
     let texts = answers.map(|answer| serde_json::to_string(&answer).unwrap());
     assert_eq!(texts[0], texts[1]);
     let reply: Result<Reply, String> = serde_json::from_str(&texts[0]).unwrap();
-    let Ok(Reply::Ran { trace, stuck: None }) = reply else { panic!("it ran: {reply:?}") };
+    let Ok(Reply::Ran { trace, stuck: None, .. }) = reply else { panic!("it ran: {reply:?}") };
     assert_eq!(trace.steps.len(), 1);
 }
 

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use trace::file::{
-    Clocks, Disabled, EXPLORED, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo,
-    PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
+    Clocks, Disabled, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo, PredicateKind, Row,
+    Sites, Step, TraceFile, Truth, VerdictKind, WrongStep,
 };
 
 /// A step after another one.
@@ -180,8 +180,11 @@ impl Tree {
 
     /// Notes what the rules say about the current branch, whose file this is.
     pub(crate) fn keep_judgement(&mut self, file: &TraceFile) {
-        if let Some(&last) =
-            self.branch().path.last().filter(|_| file.is_judged() && file.verdict.kind != EXPLORED)
+        if let Some(&last) = self
+            .branch()
+            .path
+            .last()
+            .filter(|_| file.is_judged() && file.verdict.kind != VerdictKind::Explored)
         {
             (self.nodes[last].is_judged, self.nodes[last].wrong) = (true, file.wrong_step());
             self.nodes[last].other_breaches = file.other_breaches();
@@ -191,7 +194,7 @@ impl Tree {
     /// Gives the current branch the verdict of the saved trace that has the same steps.
     pub(crate) fn keep_verdict(&mut self, saved: &TraceFile) {
         self.keep_judgement(saved);
-        let is_failure = ![EXPLORED, "goal-found"].contains(&&*saved.verdict.kind);
+        let is_failure = saved.verdict.kind.is_failure();
         self.branch_mut().verdict = is_failure.then(|| saved.verdict.clone());
     }
 
@@ -337,13 +340,7 @@ impl Tree {
         if let Some(step) = steps.last()
             && let Some(fault) = &step.fault
         {
-            let kinds = [
-                ("the handler panics: ", "handler-panicked"),
-                ("the handler does not return: ", "handler-hung"),
-                ("the handler ends the process: ", "handler-died"),
-            ];
-            let known = kinds.iter().find_map(|(text, kind)| Some((fault.strip_prefix(text)?, *kind)));
-            let (reason, kind) = known.unwrap_or((fault, "nondeterministic"));
+            let kind = if fault.kind.is_of_handler() { fault.kind } else { VerdictKind::Nondeterministic };
             let handler = match (step.event.message(), step.event.timer(), &step.event) {
                 (Some(id), ..) => format!("on_message({})", file.messages[id as usize].kind),
                 (None, Some(timer), _) => format!("on_timer({})", timer.kind),
@@ -351,7 +348,7 @@ impl Tree {
                 _ => "crash".to_owned(),
             };
             let name = format!("{handler} of {}", file.node_of(&step.event));
-            return Finding { kind: kind.to_owned(), name, reason: reason.to_owned(), ..Finding::default() };
+            return Finding { kind, name, reason: fault.problem.clone(), ..Finding::default() };
         }
         let truths = || std::iter::once(start).chain(steps.iter().map(|step| step.truth.as_slice()));
         let is =
@@ -364,7 +361,7 @@ impl Tree {
                 if must && is(truth, i, false) {
                     let Truth { reason, blame, .. } = truth[i].clone();
                     return Finding {
-                        kind: "violated".to_owned(),
+                        kind: VerdictKind::Violated,
                         name: asked.name.clone(),
                         reason,
                         blame,
@@ -380,10 +377,10 @@ impl Tree {
             .find(|(i, asked)| asked.kind == PredicateKind::Goal && is(last, *i, true));
         match goal {
             Some((_, goal)) => {
-                Finding { kind: "goal-found".to_owned(), name: goal.name.clone(), ..Finding::default() }
+                Finding { kind: VerdictKind::GoalFound, name: goal.name.clone(), ..Finding::default() }
             }
             None => Finding {
-                kind: EXPLORED.to_owned(),
+                kind: VerdictKind::Explored,
                 name: "no handler fails".to_owned(),
                 ..Finding::default()
             },

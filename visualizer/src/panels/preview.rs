@@ -22,7 +22,7 @@ pub(super) fn rows(preview: &Preview, style: RowStyle) -> Vec<Row> {
     };
     let Some(happened) = model.step(1) else { return Vec::new() };
     if let Some(fault) = &happened.fault {
-        push(Line::of(Role::Bad, fault));
+        push(Line::of(Role::Bad, fault.to_string()));
     }
     let node = model.acting(1).unwrap_or_default();
     let mut changed = changes(model, node, 0, 1, CHANGES_MAX);

@@ -97,7 +97,7 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
     let mut changed = changes(model, node, step - 1, step, ITEMS_MAX + 1);
     changed.extend(timer_changes(model, node, step - 1, step, ITEMS_MAX + 1));
     let mut rows = match &happened.fault {
-        Some(fault) => wrapped(&Line::of(Role::Bad, fault), None, style),
+        Some(fault) => wrapped(&Line::of(Role::Bad, fault.to_string()), None, style),
         None if changed.is_empty() && model.spans(step).all(|span| span.set != model.number(step)) => {
             vec![Row::text(Line::of(Role::Dim, "changed nothing"))]
         }

@@ -1,7 +1,7 @@
 //! The panels of the sample traces.
 
 use trace::TraceFile;
-use trace::file::PredicateKind;
+use trace::file::{PredicateKind, VerdictKind};
 use trace::model::Model;
 use trace::sample;
 
@@ -74,7 +74,7 @@ fn the_lines_on_top() {
 #[test]
 fn the_title_says_which_steps_repeat() {
     let mut file = sample::staged();
-    (file.verdict.kind, file.verdict.round) = ("livelock".to_owned(), 2);
+    (file.verdict.kind, file.verdict.round) = (VerdictKind::Livelock, 2);
     file.predicates.clear();
     let title = title(&session(file), RowStyle::new(100)).text();
     assert!(title.contains("steps 4 to 5 repeat forever"), "{title}");
@@ -83,7 +83,7 @@ fn the_title_says_which_steps_repeat() {
 #[test]
 fn the_title_calls_a_deadlock_by_that_name() {
     let mut file = sample::staged();
-    file.verdict.kind = "stuck".to_owned();
+    file.verdict.kind = VerdictKind::Stuck;
     file.predicates.clear();
 
     let title = title(&session(file), RowStyle::new(100)).text();
@@ -95,7 +95,7 @@ fn the_title_calls_a_deadlock_by_that_name() {
 fn the_title_says_that_a_goal_was_not_found() {
     let mut file = sample::demo();
     let goal = file.predicates.iter().find(|predicate| predicate.kind == PredicateKind::Goal).unwrap();
-    (file.verdict.kind, file.verdict.name) = ("goal-not-found".to_owned(), goal.name.clone());
+    (file.verdict.kind, file.verdict.name) = (VerdictKind::GoalNotFound, goal.name.clone());
     file.steps.truncate(10);
     let title = title(&session(file), RowStyle::new(100)).text();
     assert!(title.contains("✗ goal not found"), "{title}");

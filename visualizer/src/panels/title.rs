@@ -1,5 +1,6 @@
 //! The first line of the screen: the name of the trace, what is wrong at the present step, and its number.
 
+use trace::file::VerdictKind;
 use trace::model::line::{Line, Role};
 
 use super::RowStyle;
@@ -38,7 +39,7 @@ fn state(session: &Session, style: RowStyle) -> Line {
         _ if let Some(wrong) = model.file().wrong_step().filter(|_| session.wrong_step() == Some(step)) => {
             format!("the {}", wrong.title())
         }
-        (Some(row), _) if row.is_finding && verdict.kind == "stuck" => verdict.kind_in_words(),
+        (Some(row), _) if row.is_finding && verdict.kind == VerdictKind::Stuck => verdict.kind.in_words(),
         (Some(row), _) => {
             let named = format!("violated: {}", model.title(row));
             if named.chars().count() + 4 <= style.width / 2 { named } else { "violated".to_owned() }
@@ -49,9 +50,9 @@ fn state(session: &Session, style: RowStyle) -> Line {
             format!("steps {} to {} repeat forever", model.number(first), model.number(model.len()))
         }
         _ if model.fails_at(step) || is_last && verdict.is_absence() && !model.is_cut() => {
-            verdict.kind_in_words()
+            verdict.kind.in_words()
         }
-        _ if is_last && verdict.kind == "goal-found" => {
+        _ if is_last && verdict.kind == VerdictKind::GoalFound => {
             return Line::of(Role::Good, format!("  {} goal", style.yes()));
         }
         _ => return Line::new(),

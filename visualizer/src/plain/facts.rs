@@ -1,7 +1,7 @@
 //! The facts that plain mode prints, in words. Where a panel has them, they are its rows.
 
 use trace::file::PredicateKind;
-use trace::file::{EXPLORED, Span};
+use trace::file::{Span, VerdictKind};
 use trace::model::cause::Cause;
 use trace::model::diff::Sign;
 use trace::model::line::Line;
@@ -35,7 +35,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     lines.extend(file.links().consume().then(|| format!("Links are {}.", file.links())));
     let finding = &file.verdict;
     let at = model.number(model.first_violation());
-    if finding.kind != EXPLORED {
+    if finding.kind != VerdictKind::Explored {
         lines.push(model.verdict_title(&format!(" {} step {at}", model.verdict_place())));
     }
     if !finding.reason.is_empty() {

@@ -61,8 +61,7 @@ impl Session {
                 })
             }
             (Then::Take { at }, Reply::Ran { trace, .. }) => self.adopt(at, &trace),
-            (Then::Preview { at, event, label }, Reply::Ran { mut trace, .. }) => {
-                self.model.names().record(&mut trace);
+            (Then::Preview { at, event, label }, Reply::Ran { trace, .. }) => {
                 self.check_same(at, &trace)?;
                 let model = Model::new(TraceFile::clone(&trace));
                 let mut steps = self.model.file().steps[..at].to_vec();
@@ -140,7 +139,7 @@ impl Session {
         let crossed = crossed.map(|why| format!("this leaves the test's settings: {why}"));
         let forked = forks.then(|| format!("branch {}; the other branch is kept", self.model.branch()));
         let said = match happened.and_then(|step| step.fault.clone()) {
-            Some(fault) => vec![fault],
+            Some(fault) => vec![fault.to_string()],
             None => forked.into_iter().chain(crossed).chain(unchecked).collect(),
         };
         let said = said.into_iter().chain(doubt(self.model.file()).map(str::to_owned));

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use trace::model::field::{Field, Found};
 use trace::model::tree::{self, Fold, Folds, TreeRow};
-use trace::titles::Names;
 
 use super::action::Panel;
 use super::{Done, Session, number};
@@ -85,13 +84,11 @@ impl Session {
             let wanted = argument.to_lowercase();
             let fits = |text: &str| text.to_lowercase().contains(&wanted);
             let by_name = rows.iter().position(|row| fits(&row.name));
-            by_name.or_else(|| rows.iter().position(|row| fits(&Names::Titled.show(&row.name)))).ok_or_else(
-                || {
-                    let names: Vec<String> =
-                        rows.iter().map(|row| format!("`{}`", self.model.title(row))).collect();
-                    format!("unknown predicate `{argument}`; the predicates are {}", names.join(", "))
-                },
-            )?
+            by_name.or_else(|| rows.iter().position(|row| fits(&self.model.title(row)))).ok_or_else(|| {
+                let names: Vec<String> =
+                    rows.iter().map(|row| format!("`{}`", self.model.title(row))).collect();
+                format!("unknown predicate `{argument}`; the predicates are {}", names.join(", "))
+            })?
         };
         let truth = rows[next].holds(self.step()).map_or("not known".to_owned(), |holds| holds.to_string());
         let message = format!("`{}` is {truth} here", self.model.title(&rows[next]));

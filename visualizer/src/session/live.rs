@@ -3,7 +3,7 @@
 use trace::file::{CrashPoint, Happening, Interrupted, MessageId, TraceFile};
 use trace::model::why::Why;
 use trace::model::{Model, pending};
-use trace::question::{Aim, Ask, Order, Setup};
+use trace::question::{Aim, Ask, Order, Setup, StageLimits};
 
 use super::action::{Action, Panel};
 use super::pending::Choice;
@@ -81,14 +81,15 @@ impl Session {
     /// A session that can continue the current branch of the tree. The file has all values of all branches.
     /// Its last stage begins after step `stage`.
     pub(crate) fn live(
-        mut file: TraceFile,
+        file: TraceFile,
         mut tree: Tree,
         engine: Box<dyn Engine>,
         setup: Setup,
         stage: usize,
+        limits: Option<StageLimits>,
     ) -> Self {
         tree.lose_at_start(&file.start.lost);
-        let stages = Stages::of(&mut file, &tree, stage);
+        let stages = Stages::of(&file, &tree, stage, limits);
         let mut session = Self::new(Model::along(file, String::new(), Vec::new()), None);
         let (running, preview, orders, compared) = Default::default();
         session.live = Some(Live { engine, setup, tree, stages, running, preview, orders, compared });

@@ -87,7 +87,7 @@ pub(crate) fn explore(engine: Box<dyn Engine>, arguments: Vec<String>) -> Result
         Reply::Ran { trace, .. } => {
             let tree = Tree::new("main", Vec::new());
             Ok(Opened {
-                session: Session::live(*trace, tree, engine, setup, 0),
+                session: Session::live(*trace, tree, engine, setup, 0, None),
                 said: Vec::new(),
                 outcome: None,
                 same: None,
@@ -115,7 +115,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         let outcome = Some(Outcome::of(old, None, &*engine));
         return Ok(Opened { outcome, ..replay_around(engine, saved, old.events().count())? });
     }
-    let Reply::Ran { mut trace, stuck } = performed? else {
+    let Reply::Ran { mut trace, stuck, limits } = performed? else {
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     forget_earlier_truth(&mut trace, stage);
@@ -154,7 +154,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         tree.switch(0);
         said.push(BRANCH_NOTE.to_owned());
     }
-    let mut session = Session::live(compared.file, tree, engine, setup, stage);
+    let mut session = Session::live(compared.file, tree, engine, setup, stage, limits);
     session.move_to(end);
     Ok(Opened { session, said, outcome, same: compared.same.map(|same| old.history.len() + same) })
 }
@@ -179,7 +179,7 @@ pub(crate) fn replay_around(
 ) -> Result<Opened, String> {
     let job = Job::of_events(old, number.saturating_sub(AROUND)..number + AROUND);
     let setup = job.setup.clone();
-    let Reply::Ran { mut trace, stuck } = engine.start(job).wait()? else {
+    let Reply::Ran { mut trace, stuck, limits } = engine.start(job).wait()? else {
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     trace.set_test(old.test());
@@ -203,7 +203,7 @@ pub(crate) fn replay_around(
     }
     let mut tree = Tree::new("main", trace.steps.clone());
     tree.locate(&trace);
-    let mut session = Session::live(*trace, tree, engine, setup, stage);
+    let mut session = Session::live(*trace, tree, engine, setup, stage, limits);
     session.move_to(session.model().step_called(number));
     Ok(Opened { session, said, outcome: None, same: None })
 }

@@ -33,7 +33,7 @@ pub(super) struct Stages {
 }
 
 impl Stages {
-    pub(super) fn of(file: &mut TraceFile, tree: &Tree, last: usize) -> Self {
+    pub(super) fn of(file: &TraceFile, tree: &Tree, last: usize, limits: Option<StageLimits>) -> Self {
         // The recorded branch comes last, if there is one.
         let branch = tree.branches().len() - 1;
         let steps = tree.steps(branch);
@@ -46,7 +46,7 @@ impl Stages {
         }
 
         Self {
-            limits: StageLimits::take_from(file),
+            limits,
             dropped,
             end,
             losses: tree.losses(branch, end),
@@ -205,7 +205,7 @@ mod tests {
         let last = file.steps.len();
         file.steps.push(Step::of(Happening::Restart { node: "server1".to_owned() }));
         assert_eq!(until_failure(&file, &file.steps), last);
-        file.steps[last].fault = Some("the handler panics: no".to_owned());
+        file.steps[last].fault = Some("the handler panics: no".to_owned().into());
         assert_eq!(until_failure(&file, &file.steps), last + 1);
     }
 }

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use format::{Header, TestRecord};
-use trace::titles::{stage_title, title};
 
 /// A failing test, with its surroundings.
 pub(super) struct Failing<'a> {
@@ -59,17 +58,14 @@ impl Failing<'_> {
     fn claim_and_reading(&self) -> Vec<String> {
         let record = self.record;
         let mut lines = vec![format!("{} claims: {}.", record.test, record.claim.trim_end_matches('.'))];
-        lines.extend(
-            record.stage.as_ref().map(|stage| format!("It fails in the stage: {}.", stage_title(stage))),
-        );
+        lines.extend(record.stage.as_ref().map(|stage| format!("It fails in the stage: {stage}.")));
         let Some((page, text)) = self.page() else {
             lines.extend(self.run.hint.as_ref().map(|hint| format!("Read {hint}.")));
             return lines;
         };
         // A stub names a place to read. Otherwise the page may have the heading of the test.
         let stub = portable::after_todo(self.message()).and_then(|rest| rest.strip_prefix(": "));
-        let heading =
-            record.section.as_deref().map(stage_title).filter(|section| has_heading(&text, section));
+        let heading = record.section.as_deref().filter(|section| has_heading(&text, section));
         if let Some(stub) = stub {
             lines.push(format!("Something is not written yet. {stub}; the page is {page}."));
         } else if let Some(heading) = heading {
@@ -120,7 +116,8 @@ impl Failing<'_> {
         names.any(|name| {
             // In a table names may be shortened.
             let name = name.trim_end_matches('…').trim();
-            let is_named = |detector: &str| detector.starts_with(name) || title(detector).starts_with(name);
+            let name = &renamed::property(name);
+            let is_named = |detector: &str| detector.starts_with(name);
             let about = self.record.detector.as_deref().is_some_and(is_named);
             !name.is_empty()
                 && (about
@@ -252,7 +249,7 @@ mod tests {
 
     #[test]
     fn a_predicate_leads_to_what_the_pages_say_of_it() {
-        let mut record = record("t10_search_election_safety", "violated", Some("one vote a term"));
+        let mut record = record("t10_search_election_safety", "violated", Some("at most one vote per term"));
         record.stage = Some("elections".to_owned());
         insta::assert_snapshot!(hints(&record, Some("target/traces/a b.json")), @r#"
         Hint 1 of 3 (`h` again for the next):

@@ -2,6 +2,7 @@
 
 pub(crate) mod choose;
 mod hints;
+pub(crate) mod old_names;
 mod rehearsal;
 pub(crate) mod submit;
 pub(crate) mod update;

@@ -18,7 +18,7 @@ use portable::os::terminal::HANGUP;
 use shell::{Console, ExitCode, Workspace};
 use signal_hook::consts::SIGTERM;
 use trace::numbers::counted;
-use trace::titles::with_titles;
+use trace::text::in_words;
 
 use crate::command;
 use crate::student::hints::Failing;
@@ -350,7 +350,7 @@ impl Watch {
         }
         if let Some(record) = self.focused() {
             lines.push(format!("next: {}: {}", record.test, record.claim));
-            lines.extend(record.message.as_ref().map(|message| format!("  {}", with_titles(message))));
+            lines.extend(record.message.as_ref().map(|message| format!("  {}", in_words(message))));
             lines.extend(self.trace().map(|path| {
                 format!("  step through it: cargo lab show {}", shell::quoted(&self.shown(&path)))
             }));

@@ -461,8 +461,7 @@ fn a_preview_by_label_scrolls_its_row_into_sight() {
 
 #[test]
 fn the_pending_panel_warns_if_a_trace_lacks_its_disabled_events() {
-    let mut file = sample::violated();
-    file.unknown.insert("disabled".to_owned(), serde_json::json!([]));
+    let file = sample::with_field(&sample::violated(), "disabled", serde_json::json!([]));
     let mut app = App::new(Session::new(Model::whole(file), None), PLAIN);
     press(&mut app, "3");
     assert!(screen(&mut app, 200, 60).contains("a budget or a lease may rule out"));

@@ -2,7 +2,9 @@
 
 use framework::testing::{Links, Value};
 use trace::TraceFile;
-use trace::file::{Earlier, Happening, Message, MessageId, NodeInfo, NodeState, Stage, Start, Step, Timer};
+use trace::file::{
+    Earlier, Happening, Message, MessageId, NodeInfo, NodeState, Stage, Start, Step, Timer, VerdictKind,
+};
 use trace::sample::Random;
 
 /// A trace, and what really happened in it.
@@ -52,7 +54,8 @@ pub(crate) fn trace(seed: u64) -> Invented {
         file.set_stages(&[Stage::new(0, "opening"), Stage::new(2, "middle"), Stage::new(stage, "last part")]);
     }
     file.verdict.round = if file.is_of_run() { 0 } else { 4 * random.below(2) };
-    file.verdict.kind = if file.verdict.round > 0 { "livelock" } else { "violated" }.to_owned();
+    file.verdict.kind =
+        if file.verdict.round > 0 { VerdictKind::Livelock } else { VerdictKind::Violated }.to_owned();
     "the property".clone_into(&mut file.verdict.name);
     file.search.found_len = file.event_count();
     trace

@@ -93,7 +93,7 @@ fn main() -> ExitCode {
         test("a_commit_of_an_old_term_is_found", move || {
             let (_, replayed) =
                 played(&old_terms, |cluster, wait| (0..6).for_each(|_| depose(cluster, wait)));
-            assert_eq!(violated(&replayed), "only entries of its own term are committed by a leader");
+            assert_eq!(violated(&replayed), "a leader counts replicas only for entries of its current term");
         }),
         test("a_limited_recording_replays_from_a_checkpoint", {
             let right = right.clone();

@@ -20,7 +20,7 @@ pub enum Quantifier {
 /// Every client got the results its workload expects so far. Commands without an expected result accept any. (DSLabs
 /// `RESULTS_OK`)
 pub fn results_ok() -> Predicate {
-    Predicate::for_each_worker("clients got the expected results", |worker| match worker.wrong_result() {
+    Predicate::for_each_worker("every client gets the right results", |worker| match worker.wrong_result() {
         None => Outcome::holds(),
         Some(wrong) => {
             let reason = format!(

@@ -9,7 +9,8 @@ use framework::testing::predicate::Unmet;
 
 use super::Model;
 use super::why::Blamed;
-use crate::file::{Happening, MessageId, Step, Timer, TraceFile, Truth, WrongStep};
+use crate::file::{Happening, MessageId, Step, Timer, TraceFile, Truth, VerdictKind, WrongStep};
+use crate::text::in_words;
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
@@ -63,14 +64,15 @@ impl Model {
         if self.is_liveness_failure() {
             return None;
         }
-        if file.verdict.round > 0 || matches!(file.verdict.kind.as_str(), "livelock" | "stuck" | "goal-lost")
+        if file.verdict.round > 0
+            || matches!(file.verdict.kind, VerdictKind::Livelock | VerdictKind::Stuck | VerdictKind::GoalLost)
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
         if file.ending().is_some_and(|ending| !ending.remarks.is_empty()) {
             return Some(Culprit::Stalled(Vec::new()));
         }
-        if file.is_of_run() && (file.verdict.kind == "time-up" || self.command_chain().is_some()) {
+        if file.is_of_run() && (file.verdict.kind == VerdictKind::TimeUp || self.command_chain().is_some()) {
             let stalls = self.stalls();
             return (!stalls.is_empty() || self.last_retry().is_some()).then_some(Culprit::Stalled(stalls));
         }
@@ -91,9 +93,9 @@ impl Model {
     /// run or of a graded test, which knows its lab.
     pub(crate) fn is_liveness_failure(&self) -> bool {
         let file = self.file();
-        let is_exact = match file.verdict.kind.as_str() {
-            "stuck" | "goal-lost" => !file.is_of_run(),
-            "livelock" => file.search.strategy == "bfs",
+        let is_exact = match file.verdict.kind {
+            VerdictKind::Stuck | VerdictKind::GoalLost => !file.is_of_run(),
+            VerdictKind::Livelock => file.search.strategy == "bfs",
             _ => false,
         };
         is_exact && file.test().is_none()
@@ -117,7 +119,7 @@ impl Model {
     pub fn verdict_title(&self, place: &str) -> String {
         let verdict = &self.file().verdict;
         let separator = if verdict.is_of_property() { "; expected:" } else { ":" };
-        format!("{}{place}{separator} {}", verdict.kind_in_words(), self.names().show(verdict.subject()))
+        format!("{}{place}{separator} {}", verdict.kind.in_words(), in_words(verdict.subject()))
     }
 
     /// The sentence that follows the [title](Self::verdict_title): `but: server1 and server2 both lead`.
@@ -127,7 +129,7 @@ impl Model {
         // Only these reasons are whole sentences of a test. Any other is a predicate's own text.
         let whole = Unmet::parse(&verdict.reason).filter(|_| verdict.is_absence());
         let reason = whole.map_or(&*verdict.reason, |unmet| unmet.but);
-        format!("{}: {}", if verdict.is_of_property() { "but" } else { "reason" }, self.names().show(reason))
+        format!("{}: {}", if verdict.is_of_property() { "but" } else { "reason" }, in_words(reason))
     }
 
     /// The words that place the verdict beside the step of the [first violation](Self::first_violation).
@@ -344,7 +346,7 @@ mod tests {
             ..Step::of(Happening::Deliver { message: 1 })
         };
         file.steps.extend(clients[1..].iter().map(gets_reply));
-        file.verdict.kind = "violated".to_owned();
+        file.verdict.kind = VerdictKind::Violated;
         Model::new(file).culprit()
     }
 

@@ -51,7 +51,6 @@ pub use flights::Flight;
 use flights::Flights;
 use predicates::PredicateRow;
 
-use crate::file::EXPLORED;
 use crate::file::{
     Clocks, Disabled, Happening, Layers, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites,
     Stage, Step, TraceFile, View,
@@ -366,7 +365,7 @@ impl Model {
 
     /// Whether the trace shows a failure, rather than a goal or no finding.
     pub fn is_failure(&self) -> bool {
-        !matches!(self.file.verdict.kind.as_str(), "goal-found" | EXPLORED)
+        self.file.verdict.kind.is_failure()
     }
 
     /// Whether a step is the first that shows the failure. No step shows what did not happen.

@@ -1,9 +1,9 @@
 //! The truth of every predicate at every step.
 
 use super::Model;
-use crate::file::EXPLORED;
+use crate::file::VerdictKind;
 use crate::file::{BlamedField, PredicateInfo, PredicateKind, TraceFile, Truth};
-use crate::titles::Names;
+use crate::text::in_words;
 
 /// A predicate with its truth in every state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,13 +65,16 @@ pub(super) fn rows(file: &TraceFile) -> Vec<PredicateRow> {
             is_finding: false,
         })
         .collect();
-    let goal = matches!(file.verdict.kind.as_str(), "goal-found" | "goal-not-found" | "livelock");
+    let goal = matches!(
+        file.verdict.kind,
+        VerdictKind::GoalFound | VerdictKind::GoalNotFound | VerdictKind::Livelock
+    );
     let is_about =
         |row: &PredicateRow| row.name == file.verdict.name && (row.kind == PredicateKind::Goal) == goal;
     match rows.iter().position(is_about) {
         Some(place) => rows[..=place].rotate_right(1),
         // The finding of an explored branch refers to none of its predicates.
-        None if file.verdict.kind == EXPLORED && !rows.is_empty() => return rows,
+        None if file.verdict.kind == VerdictKind::Explored && !rows.is_empty() => return rows,
         None => rows.insert(0, finding(file, goal)),
     }
     rows[0].is_finding = true;
@@ -88,21 +91,21 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
         let here = if failing {
             file.steps.get(step.wrapping_sub(1)).is_some_and(|s| s.fault.is_some())
         } else {
-            step == steps && verdict.kind != EXPLORED && !is_cut
+            step == steps && verdict.kind != VerdictKind::Explored && !is_cut
         };
         if here {
             let blame: Vec<BlamedField> = verdict.blame.clone();
             return Truth {
-                holds: Some(verdict.kind == "goal-found"),
+                holds: Some(verdict.kind == VerdictKind::GoalFound),
                 reason: verdict.reason.clone(),
                 blame,
             };
         }
         // If no predicate was evaluated, it is only known that the handlers returned.
-        let returned = failing || verdict.kind == EXPLORED;
+        let returned = failing || verdict.kind == VerdictKind::Explored;
         Truth { holds: returned.then_some(true), ..Truth::default() }
     };
-    let name = if failing && verdict.kind != EXPLORED {
+    let name = if failing && verdict.kind != VerdictKind::Explored {
         format!("no handler fails ({})", verdict.name)
     } else {
         verdict.name.clone()
@@ -112,16 +115,10 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
 }
 
 impl Model {
-    /// The way in which its names are shown.
-    #[doc(hidden)]
-    pub fn names(&self) -> Names {
-        Names::of_trace(&self.file)
-    }
-
     /// The name of a predicate as people see it.
     #[doc(hidden)]
     pub fn title(&self, row: &PredicateRow) -> String {
-        self.names().show(&row.name)
+        in_words(&row.name)
     }
 
     /// The first step that shows the finding; the last step if that is unknown.
@@ -161,7 +158,7 @@ mod tests {
     fn a_goal_that_was_not_found_explains_itself() {
         let mut file = sample::demo();
         let goal = file.predicates.iter().position(|info| info.kind == PredicateKind::Goal).unwrap();
-        file.verdict.kind = "goal-not-found".to_owned();
+        file.verdict.kind = VerdictKind::GoalNotFound;
         file.verdict.name.clone_from(&file.predicates[goal].name);
         file.steps.truncate(10);
         let model = Model::new(file);

@@ -5,7 +5,6 @@ use std::sync::OnceLock;
 
 use super::Model;
 use crate::file::{Earlier, Mark, MessageId, Note, Stage, Start, TraceFile};
-use crate::titles::EXPECTED;
 
 impl Model {
     /// The model of a file from the initial state on, if the file has the [effects of its history](TraceFile::earlier); otherwise as
@@ -110,11 +109,11 @@ impl Model {
 
     /// The title of the stage that is under way after an event.
     fn stage_title(&self, name: &str, event: usize) -> String {
-        let title = self.names().show_stage(name);
         let is_last = self.stages().last().is_some_and(|last| last.after <= event);
         let has_failed =
             self.is_failure() && self.file.test().and_then(|test| test.stage).as_deref() == Some(name);
-        if is_last && has_failed { format!("{EXPECTED}: {title}") } else { title.into_owned() }
+        // The name may state the opposite of what happens in the stage.
+        if is_last && has_failed { format!("the failing stage: {name}") } else { name.to_owned() }
     }
 
     /// The name of the stage that begins after a step.
@@ -160,7 +159,7 @@ impl Model {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::TestOrigin;
+    use crate::file::{TestOrigin, VerdictKind};
     use crate::model::pending;
     use crate::sample;
 
@@ -204,7 +203,7 @@ mod tests {
     fn a_whole_run_is_not_taken_to_be_cut() {
         let mut file = sample::explained();
         (file.search.strategy, file.search.found_len) = ("run".to_owned(), 5);
-        file.verdict.kind = "time-up".to_owned();
+        file.verdict.kind = VerdictKind::TimeUp;
         assert!(!Model::whole(file).is_cut());
     }
 

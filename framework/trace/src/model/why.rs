@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use super::Model;
 use super::diff::{self, FieldChange};
 use super::predicates::PredicateRow;
-use crate::file::PredicateKind;
+use crate::file::{PredicateKind, VerdictKind};
 
 pub use blame::Blamed;
 pub use blame::substitutes;
@@ -65,7 +65,7 @@ impl Why {
         let truth = row.truth.get(step);
         // No step is to blame for what did not happen.
         let verdict = &model.file().verdict;
-        let hangs = matches!(verdict.kind.as_str(), "stuck" | "livelock");
+        let hangs = matches!(verdict.kind, VerdictKind::Stuck | VerdictKind::Livelock);
         let is_absence = row.is_finding && (verdict.is_absence() || hangs);
         let since = since(row, step).filter(|since| !is_absence || *since == 0 || *since < step);
         let decisive = since.filter(|since| *since > 0);
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn no_step_is_to_blame_for_what_did_not_happen() {
         let mut file = sample::unevaluated();
-        file.verdict.kind = "time-up".to_owned();
+        file.verdict.kind = VerdictKind::TimeUp;
         file.verdict.blame.clear();
         let why = Model::new(file).why();
         assert_eq!((why.holds, why.since), (Some(false), None));

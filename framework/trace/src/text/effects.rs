@@ -26,7 +26,9 @@ const PRINTS_MAX: usize = 12;
 pub fn effects(model: &Model, step: usize, width: usize) -> String {
     let (Some(node), Some(happened)) = (model.acting(step), model.step(step)) else { return String::new() };
     let (before, after) = (model.state(node, step - 1), model.state(node, step));
-    let rest = sent(model.file(), happened).into_iter().chain(happened.fault.as_deref().map(one_line));
+    let rest = sent(model.file(), happened)
+        .into_iter()
+        .chain(happened.fault.as_ref().map(|fault| one_line(&fault.to_string())));
     let rest = rest.collect::<Vec<_>>().join("; ");
     let room = if rest.is_empty() { width } else { width.saturating_sub(length(&rest) + 2).max(width / 2) };
     let mut changes = vec!["loses its fields and its timers".to_owned()];

@@ -206,7 +206,7 @@ pub(super) fn event_texts(model: &Model, layout: &Layout) -> Vec<EventText> {
             text.timers = timers_set(states[node], step, after, clocks.is_some());
             states[node] = after;
         }
-        text.rest.extend(step.fault.as_deref().map(one_line));
+        text.rest.extend(step.fault.as_ref().map(|fault| one_line(&fault.to_string())));
         if text.details().is_empty() {
             text.rest.push(text.timers.take().unwrap_or_else(|| "nothing changes".to_owned()));
         }

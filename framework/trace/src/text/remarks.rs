@@ -3,7 +3,7 @@
 use super::effects::{CHANGES_MAX, change_text, sent};
 use super::explanation::MESSAGE_MAX;
 use super::{one_line, verdict};
-use crate::file::{Happening, WrongStep};
+use crate::file::{Happening, VerdictKind, WrongStep};
 use crate::model::crash::Loss;
 use crate::model::culprit::Stall;
 use crate::model::diff::Part;
@@ -24,20 +24,22 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
     let file = model.file();
     let (name, reason) = (&file.verdict.name, one_line(&file.verdict.reason));
     let end = model.number(model.len());
-    let result =
-        match model.failing_step().map(|step| model.number(step)).filter(|_| file.verdict.kind == "violated")
-        {
-            Some(last) if last == wrong.event => format!("event {last} violates `{name}`"),
-            Some(last) if last > wrong.event && reason.is_empty() => {
-                format!("then event {last} violates `{name}`")
-            }
-            // A run checks its invariants only now and then, and the reason is that of the check.
-            Some(last) if last > wrong.event && last < end && file.is_of_run() => {
-                format!("then event {last} violates `{name}`; at the end, {reason}")
-            }
-            Some(last) if last > wrong.event => format!("then event {last} violates `{name}`: {reason}"),
-            _ => format!("the result: {}", verdict(file)),
-        };
+    let result = match model
+        .failing_step()
+        .map(|step| model.number(step))
+        .filter(|_| file.verdict.kind == VerdictKind::Violated)
+    {
+        Some(last) if last == wrong.event => format!("event {last} violates `{name}`"),
+        Some(last) if last > wrong.event && reason.is_empty() => {
+            format!("then event {last} violates `{name}`")
+        }
+        // A run checks its invariants only now and then, and the reason is that of the check.
+        Some(last) if last > wrong.event && last < end && file.is_of_run() => {
+            format!("then event {last} violates `{name}`; at the end, {reason}")
+        }
+        Some(last) if last > wrong.event => format!("then event {last} violates `{name}`: {reason}"),
+        _ => format!("the result: {}", verdict(file)),
+    };
     let sender = wrong.sender.map(|sender| {
         let role = match model.event(sender) {
             _ if model.has_sent(sender, wrong.event) => {
@@ -109,7 +111,7 @@ pub(super) fn at_the_end(model: &Model) -> Vec<String> {
 
 /// The timers that can still fire in a deadlock. The trace has no step for them, so a retry that is ignored would go unseen.
 pub(super) fn futile_timers(model: &Model) -> Vec<String> {
-    if model.file().verdict.kind != "stuck" {
+    if model.file().verdict.kind != VerdictKind::Stuck {
         return Vec::new();
     }
 
@@ -187,7 +189,12 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
             "unanswered: in event {event}, {to} sends nothing when it gets what {from} sent {sent}: {text}"
         ),
         // The path to a missed goal may end before the sender could repeat it.
-        None if is_dropped && file.verdict.kind.starts_with("goal-") => {
+        None if is_dropped
+            && matches!(
+                file.verdict.kind,
+                VerdictKind::GoalFound | VerdictKind::GoalNotFound | VerdictKind::GoalLost
+            ) =>
+        {
             format!("lost: what {from} sent {to} {sent} was dropped: {text}")
         }
         None if may_be_ignored => {

@@ -63,7 +63,7 @@ mod tests {
     use framework::testing::picture::Row;
 
     use super::*;
-    use crate::file::{Column, NodeInfo, Pictures};
+    use crate::file::{Column, NodeInfo, Pictures, VerdictKind};
     use crate::{TraceFile, sample};
 
     /// A run that misses its goal. All nodes begin as leaders, and follow from their first step on.
@@ -71,7 +71,7 @@ mod tests {
         let mut file = sample::unevaluated();
         file.search.strategy = "run".to_owned();
         file.search.found_len = file.event_count();
-        file.verdict.kind = "goal-not-found".to_owned();
+        file.verdict.kind = VerdictKind::GoalNotFound;
 
         let row = |role: &str| Column::all_of(&Row::new().text(ROLE, role));
         let stepping = Vec::from_iter(file.events().map(|event| file.node_of(event).to_owned()));

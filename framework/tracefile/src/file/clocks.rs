@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
+use super::optional::within;
 
-const CLOCKS: &str = "clocks";
 /// The largest size of `clocks` in bytes. With the other optional fields, it stays below the limit that readers have for all unknown fields.
 const CLOCKS_MAX: usize = 192 << 10;
 
@@ -89,8 +89,8 @@ impl Clocks {
 impl TraceFile {
     /// The times of the events, if the trace has leases or waits. A malformed field counts as missing.
     pub fn clocks(&self) -> Option<Clocks> {
-        let (clocks, last) =
-            (Clocks::deserialize(self.unknown.get(CLOCKS)?).ok()?, self.history.len() + self.steps.len());
+        let clocks = self.optional.clocks.clone()?;
+        let last = self.history.len() + self.steps.len();
         let is_drift =
             |text: &String| text.parse::<framework::Drift>().is_ok_and(|drift| drift.to_string() == *text);
         let fits =
@@ -105,6 +105,6 @@ impl TraceFile {
 
     /// Replaces the [times](Self::clocks).
     pub fn set_clocks(&mut self, clocks: Option<&Clocks>) {
-        self.set_optional(CLOCKS, clocks, CLOCKS_MAX);
+        self.optional.clocks = within(CLOCKS_MAX, clocks).cloned();
     }
 }

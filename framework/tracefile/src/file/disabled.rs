@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
+use super::optional::within;
 
-const DISABLED: &str = "disabled";
 /// The largest size of the field in bytes.
 const DISABLED_MAX: usize = 32 << 10;
 /// The largest number of entries that are read. No more fit into a field of that size.
@@ -47,15 +47,14 @@ impl Disabled {
 impl TraceFile {
     /// The events that are pending, but disabled for a reason that the states do not show. A malformed field counts as missing.
     pub fn disabled(&self) -> Vec<Disabled> {
-        let all = self.unknown.get(DISABLED).and_then(|all| Vec::<Disabled>::deserialize(all).ok());
         let end = self.history.len() + self.steps.len();
-        let known = all.into_iter().flatten().take(ENTRIES_MAX).filter(|it| it.first <= end);
-        known.map(|it| Disabled { last: it.last.min(end), ..it }).collect()
+        let known = self.optional.disabled.iter().flatten().take(ENTRIES_MAX).filter(|it| it.first <= end);
+        known.map(|it| Disabled { last: it.last.min(end), ..it.clone() }).collect()
     }
 
     /// Whether there were too many disabled events to record. The list is then there, but empty.
     pub fn lacks_disabled(&self) -> bool {
-        self.unknown.get(DISABLED).and_then(|all| all.as_array()).is_some_and(Vec::is_empty)
+        self.optional.disabled.as_ref().is_some_and(Vec::is_empty)
     }
 
     /// Replaces the [disabled events](Self::disabled), and joins the entries of consecutive states. A trace that
@@ -77,11 +76,8 @@ impl TraceFile {
                 }
             }
         }
-        let has_some = !joined.is_empty();
-        self.set_optional(DISABLED, has_some.then_some(joined), DISABLED_MAX);
-        if has_some {
-            self.unknown.entry(DISABLED.to_owned()).or_insert(serde_json::json!([]));
-        }
+        self.optional.disabled =
+            (!joined.is_empty()).then(|| within(DISABLED_MAX, Some(joined)).unwrap_or_default());
     }
 }
 

@@ -4,15 +4,15 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::optional::within;
 use super::picture::StoredPictures;
 use super::{Mark, Note, Pictures, Start, Step, TraceFile};
 
-const EARLIER: &str = "earlier";
 /// The largest size of the field in bytes.
 const EARLIER_MAX: usize = 128 << 10;
 
 /// The events of `history` as steps. Values and messages are those of the file.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Earlier {
     /// The initial state of the system.
@@ -45,19 +45,19 @@ impl Earlier {
 impl TraceFile {
     /// The effects of the history, if the file has them. A field that does not fit the file counts as missing.
     pub fn earlier(&self) -> Option<Earlier> {
-        let earlier = Earlier::deserialize(self.unknown.get(EARLIER)?).ok()?;
+        let earlier = self.optional.earlier.as_ref()?;
         let fits = earlier.steps.iter().map(|step| &step.event).eq(&self.history)
             && self.check_path(&earlier.start, &earlier.steps, &earlier.notes, &earlier.marks).is_ok();
-        fits.then_some(earlier)
+        fits.then(|| earlier.clone())
     }
 
     /// Replaces the [effects of the history](Self::earlier). If they are too large, the truth of predicates is left out, and then all.
     pub fn set_earlier(&mut self, earlier: Option<&Earlier>) {
-        self.set_optional(EARLIER, earlier, EARLIER_MAX);
-        if let Some(mut earlier) = earlier.filter(|_| !self.unknown.contains_key(EARLIER)).cloned() {
+        self.optional.earlier = within(EARLIER_MAX, earlier).cloned();
+        if let Some(mut earlier) = earlier.filter(|_| self.optional.earlier.is_none()).cloned() {
             earlier.start.truth.clear();
             earlier.steps.iter_mut().for_each(|step| step.truth.clear());
-            self.set_optional(EARLIER, Some(earlier), EARLIER_MAX);
+            self.optional.earlier = within(EARLIER_MAX, Some(earlier));
         }
     }
 }

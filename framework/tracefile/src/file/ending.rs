@@ -2,17 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::optional::within;
 use super::picture::bounded;
-use super::{Column, TraceFile};
+use super::{Column, TraceFile, VerdictKind};
 
-const ENDING: &str = "ending";
 /// The largest size of the field in bytes.
 const ENDING_MAX: usize = 32 << 10;
 /// The largest number of remarks.
 const REMARKS_MAX: usize = 12;
 
 /// The end of a stall. Events are numbered from 1, those of the history first.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Ending {
@@ -29,23 +28,22 @@ pub struct Ending {
 }
 
 /// The end of a stall, and the path that it belongs to.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct StoredEnding {
     /// The number of events in the trace.
     saved: usize,
     /// The kind of its verdict.
-    verdict: String,
+    #[cfg_attr(test, schemars(with = "String"))]
+    verdict: VerdictKind,
     #[serde(flatten)]
     ending: Ending,
 }
 
 impl TraceFile {
     /// The end of the stall. It counts as missing if it is malformed, or if the file now has another path, such as a viewer's branch.
-    #[doc(hidden)]
     pub fn ending(&self) -> Option<Ending> {
-        let StoredEnding { saved, verdict, mut ending } =
-            StoredEnding::deserialize(self.unknown.get(ENDING)?).ok()?;
+        let StoredEnding { saved, verdict, mut ending } = self.optional.ending.clone()?;
         if saved != self.history.len() + self.steps.len()
             || verdict != self.verdict.kind
             || ending.rows.len() != self.nodes.len()
@@ -62,10 +60,9 @@ impl TraceFile {
     }
 
     /// Replaces the [end of the stall](Self::ending).
-    #[doc(hidden)]
     pub fn set_ending(&mut self, ending: Option<Ending>) {
         let saved = self.history.len() + self.steps.len();
-        let stored = ending.map(|ending| StoredEnding { saved, verdict: self.verdict.kind.clone(), ending });
-        self.set_optional(ENDING, stored, ENDING_MAX);
+        let stored = ending.map(|ending| StoredEnding { saved, verdict: self.verdict.kind, ending });
+        self.optional.ending = within(ENDING_MAX, stored);
     }
 }

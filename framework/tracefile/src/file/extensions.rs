@@ -1,5 +1,4 @@
-//! The optional top-level fields `test`, `outside`, `links`, `wrong`, `also` and `code`. They live in [`TraceFile::unknown`], so older readers keep them,
-//! and a malformed one counts as missing.
+//! The optional top-level fields `test`, `outside`, `links`, `wrong`, `also` and `code`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,14 +10,8 @@ use framework::testing::Links;
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
+use super::optional::within;
 
-const TEST: &str = "test";
-const OUTSIDE: &str = "outside";
-const LINKS: &str = "links";
-const WRONG: &str = "wrong";
-const ALSO: &str = "also";
-const CODE: &str = "code";
-const TITLES: &str = "titles";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
 const CODE_MAX: usize = 280 << 10;
 /// The largest number of locations of one event.
@@ -90,7 +83,6 @@ impl WrongStep {
     }
 
     /// Parses the keywords.
-    #[doc(hidden)]
     pub fn durability(&self) -> Durability {
         let has = |keyword: &str| self.keywords.split([' ', ':']).any(|word| word == keyword);
         Durability { persist: has("persist"), recover: has("recover") }
@@ -98,7 +90,6 @@ impl WrongStep {
 }
 
 /// The parts of durability that a broken rule is about.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Durability {
     /// Whether it is about the state that a node saves.
@@ -208,7 +199,7 @@ impl fmt::Display for Site {
 pub type Sites = Arc<[Site]>;
 
 /// The source locations of all events. A trace never contains source text.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct Code {
     /// The distinct lists of locations.
@@ -220,91 +211,68 @@ pub(super) struct Code {
 impl TraceFile {
     /// The guarantees of the system's links.
     pub fn links(&self) -> Links {
-        self.unknown.get(LINKS).and_then(|links| links.as_str()?.parse().ok()).unwrap_or_default()
+        self.optional.links.as_ref().and_then(|links| links.parse().ok()).unwrap_or_default()
     }
 
     /// Records the guarantees of the system's links.
     pub fn set_links(&mut self, links: Links) {
-        match links {
-            Links::Duplicating => self.unknown.remove(LINKS),
-            _ => self.unknown.insert(LINKS.to_owned(), links.name().into()),
-        };
+        self.optional.links = (links != Links::Duplicating).then(|| links.name().to_owned());
     }
 
     /// The test that saved the trace, if one did.
     pub fn test(&self) -> Option<TestOrigin> {
-        TestOrigin::deserialize(self.unknown.get(TEST)?).ok()
+        self.optional.test.clone()
     }
 
     /// Records the test that saves the trace.
     pub fn set_test(&mut self, test: Option<TestOrigin>) {
-        match test {
-            Some(test) => self.unknown.insert(TEST.to_owned(), serde_json::json!(test)),
-            None => self.unknown.remove(TEST),
-        };
+        self.optional.test = test;
     }
 
     /// Whether the events are not known to be possible under the settings of the search, which its invariants may assume.
     pub fn is_outside(&self) -> bool {
-        self.unknown.get(OUTSIDE).is_some_and(|outside| outside == true)
+        self.optional.outside == Some(true)
     }
 
     /// Records whether the trace is [outside](Self::is_outside) those settings.
     pub fn set_outside(&mut self, outside: bool) {
-        self.set_optional(OUTSIDE, outside.then_some(true), usize::MAX);
-    }
-
-    /// Whether its names are shown by the course's titles, if it says so.
-    #[doc(hidden)]
-    pub fn has_titles(&self) -> Option<bool> {
-        self.unknown.get(TITLES)?.as_bool()
-    }
-
-    /// Records whether it [has titles](Self::has_titles).
-    #[doc(hidden)]
-    pub fn set_has_titles(&mut self, has_titles: bool) {
-        self.unknown.insert(TITLES.to_owned(), has_titles.into());
+        self.optional.outside = outside.then_some(true);
     }
 
     /// The first event that broke an explaining rule, if the trace has that event.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         let events = 1..=self.history.len() + self.steps.len();
-        let mut wrong = WrongStep::deserialize(self.unknown.get(WRONG)?).ok()?;
+        let mut wrong = self.optional.wrong.clone().flatten()?;
         wrong.sender = wrong.sender.filter(|sender| events.contains(sender));
-        (events.contains(&wrong.event) && self.verdict.kind != super::EXPLORED).then_some(wrong)
+        (events.contains(&wrong.event) && self.verdict.kind != super::VerdictKind::Explored).then_some(wrong)
     }
 
     /// Whether explaining rules have judged the trace, whether or not one was broken.
     pub fn is_judged(&self) -> bool {
-        self.unknown.contains_key(WRONG)
+        self.optional.wrong.is_some()
     }
 
     /// Records that explaining rules have judged the trace, and the first event that broke one.
     pub fn set_wrong_step(&mut self, wrong: Option<&WrongStep>) {
-        self.unknown.insert(WRONG.to_owned(), serde_json::json!(wrong));
+        self.optional.wrong = Some(wrong.cloned());
     }
 
     /// The breaches of rules that are less likely to have caused the failure than the [wrong step](Self::wrong_step), or cannot have.
     pub fn other_breaches(&self) -> Vec<WrongStep> {
-        let stored = self.unknown.get(ALSO).and_then(|also| Vec::<WrongStep>::deserialize(also).ok());
-        let mut breaches = stored.unwrap_or_default();
+        let mut breaches = self.optional.also.clone().unwrap_or_default();
         breaches.retain(|breach| (1..=self.history.len() + self.steps.len()).contains(&breach.event));
         breaches
     }
 
     /// Replaces the [other breaches](Self::other_breaches).
     pub fn set_other_breaches(&mut self, breaches: &[WrongStep]) {
-        if breaches.is_empty() {
-            self.unknown.remove(ALSO);
-        } else {
-            self.unknown.insert(ALSO.to_owned(), serde_json::json!(breaches));
-        }
+        self.optional.also = (!breaches.is_empty()).then(|| breaches.to_vec());
     }
 
     /// Removes the first wrong step and the ranking of lines, which give the answer to an exercise away.
     pub fn forget_diagnosis(&mut self) {
-        self.unknown.remove(WRONG);
-        self.unknown.remove(ALSO);
+        self.optional.wrong = None;
+        self.optional.also = None;
         let unranked =
             |sites: &Sites| sites.iter().filter(|site| site.kind != SiteKind::Suspect).cloned().collect();
         self.set_sites(&self.sites().iter().map(unranked).collect::<Vec<_>>());
@@ -312,9 +280,10 @@ impl TraceFile {
 
     /// The source locations of each event of the history, then of each step.
     pub fn sites(&self) -> Vec<Sites> {
-        let code = self.unknown.get(CODE).and_then(|code| Code::deserialize(code).ok()).unwrap_or_default();
+        let none = Code::default();
+        let code = self.optional.code.as_ref().unwrap_or(&none);
         let lists: Vec<Sites> =
-            code.sites.into_iter().map(|sites| sites.into_iter().take(SITES_MAX).collect()).collect();
+            code.sites.iter().map(|sites| sites.iter().take(SITES_MAX).cloned().collect()).collect();
         let of = |event: usize| lists.get(*code.events.get(event)?).cloned();
         (0..self.history.len() + self.steps.len()).map(|event| of(event).unwrap_or_default()).collect()
     }
@@ -328,15 +297,7 @@ impl TraceFile {
                 code.sites.len() - 1
             }));
         }
-        self.set_optional(CODE, events.iter().any(|sites| !sites.is_empty()).then_some(code), CODE_MAX);
-    }
-
-    /// Replaces an optional field. It is removed if it has more than `max` bytes.
-    pub(super) fn set_optional(&mut self, name: &str, value: Option<impl Serialize>, max: usize) {
-        match value.map(|value| serde_json::json!(value)).filter(|json| json.to_string().len() <= max) {
-            Some(json) => self.unknown.insert(name.to_owned(), json),
-            None => self.unknown.remove(name),
-        };
+        self.optional.code = within(CODE_MAX, events.iter().any(|sites| !sites.is_empty()).then_some(code));
     }
 }
 

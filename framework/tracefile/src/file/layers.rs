@@ -7,13 +7,12 @@ use framework::testing::picture;
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
+use super::optional::within;
 
-const LAYERS: &str = "layers";
 /// The largest size of the field in bytes.
 const LAYERS_MAX: usize = 8 << 10;
 
 /// The structure of a system in which an embedded protocol replicates the application of each group.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Layers {
@@ -27,13 +26,11 @@ pub struct Layers {
 
 impl TraceFile {
     /// The layers, if the system has any. A malformed field counts as missing.
-    #[doc(hidden)]
     pub fn layers(&self) -> Option<Layers> {
-        Layers::deserialize(self.unknown.get(LAYERS)?).ok()
+        self.optional.layers.clone()
     }
 
     /// Records the layers of a system with these nodes.
-    #[doc(hidden)]
     pub fn set_layers(&mut self, layers: &picture::Layers, nodes: &[Address]) {
         let membership = |node: &Address| Some((node.to_string(), (layers.group_of)(*node)?));
         let stored = Layers {
@@ -41,6 +38,6 @@ impl TraceFile {
             embedded: layers.embedded.iter().copied().map(str::to_owned).collect(),
             applications: layers.applications.iter().copied().map(str::to_owned).collect(),
         };
-        self.set_optional(LAYERS, Some(stored), LAYERS_MAX);
+        self.optional.layers = within(LAYERS_MAX, Some(stored));
     }
 }

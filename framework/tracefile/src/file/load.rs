@@ -11,15 +11,16 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::{
-    FORMAT, Happening, Mark, MessageId, NodeState, Note, Start, Step, Timer, TraceFile, Truth, VERSION,
+    FORMAT, Happening, Mark, MessageId, NodeState, Note, Optional, Start, Step, Timer, TraceFile, Truth,
+    VERSION,
 };
 use crate::values::{ValueId, ValuesError};
 
 /// The size of the largest file that is read, in bytes.
 const SIZE_MAX: u64 = 32 << 20;
-/// The largest size of the unknown fields of a file, in bytes without white space. The limits of the optional fields add up to less.
+/// The largest size of the optional and the unknown fields of a file, in bytes without white space. The limits of the former add up to less.
 const UNKNOWN_MAX: usize = 1 << 20;
-/// The known fields of a file.
+/// The fields of a file that are not [`Optional`].
 const KNOWN: [&str; 17] = [
     "format",
     "version",
@@ -168,7 +169,7 @@ impl TraceFile {
             return Err(TraceFileError::Version { path: path.to_owned(), version: header.version });
         }
         let mut trace: Self = serde_json::from_slice(json).map_err(|error| not_a_trace(error.to_string()))?;
-        trace.unknown = unknown(json).map_err(not_a_trace)?;
+        trace.optional = optional(json).map_err(not_a_trace)?;
         trace.check().map_err(|error| not_a_trace(error.to_string()))?;
         Ok(trace)
     }
@@ -184,7 +185,6 @@ impl TraceFile {
     }
 
     /// Like [`save`](Self::save), but with another function of `portable::output`.
-    #[doc(hidden)]
     pub fn save_with(
         &self,
         path: &Path,
@@ -201,7 +201,6 @@ impl TraceFile {
     }
 
     /// Refuses a path that the user has named for a trace, unless it is free or has a trace without notes and bookmarks.
-    #[doc(hidden)]
     pub fn check_destination(path: &Path) -> Result<(), TraceFileError> {
         let is_plain = || Self::load(path).is_ok_and(|old| old.notes.is_empty() && old.marks.is_empty());
         match output::check(path) {
@@ -313,8 +312,8 @@ impl TraceFile {
     }
 }
 
-/// Returns the unknown fields of a file. They are parsed only if they are few: as values they take thirty times their bytes.
-fn unknown(json: &[u8]) -> Result<BTreeMap<String, serde_json::Value>, String> {
+/// Returns the optional and the unknown fields of a file. They are parsed only if they are few: as values they take thirty times their bytes.
+fn optional(json: &[u8]) -> Result<Optional, String> {
     let mut fields: BTreeMap<String, &RawValue> =
         serde_json::from_slice(json).map_err(|error| error.to_string())?;
     fields.retain(|name, _| !KNOWN.contains(&name.as_str()));
@@ -326,15 +325,15 @@ fn unknown(json: &[u8]) -> Result<BTreeMap<String, serde_json::Value>, String> {
         ));
     }
     let value = |(name, value): (String, &RawValue)| Some((name, serde_json::from_str(value.get()).ok()?));
-    Ok(fields.into_iter().filter_map(value).collect())
+    Ok(Optional::read(fields.into_iter().filter_map(value).collect()))
 }
 
-/// Deserializes a trace inside another JSON value, with its unknown fields.
+/// Deserializes a trace inside another JSON value, with its optional fields.
 pub fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(from: D) -> Result<T, D::Error> {
     use serde::de::Error as _;
     let json = Box::<RawValue>::deserialize(from)?;
     let mut trace: TraceFile = serde_json::from_str(json.get()).map_err(D::Error::custom)?;
-    trace.unknown = unknown(json.get().as_bytes()).map_err(D::Error::custom)?;
+    trace.optional = optional(json.get().as_bytes()).map_err(D::Error::custom)?;
     Ok(trace.into())
 }
 
@@ -418,6 +417,14 @@ mod tests {
         let large = |items: usize| json.replacen('{', &format!("{{\"mood\":[{}0],", "0,".repeat(items)), 1);
         assert!(TraceFile::parse(Path::new("t.json"), large(1_000).as_bytes()).is_ok());
         insta::assert_snapshot!(refusal(&large(600_000)), @"`t.json` is not a trace file: it has 1200007 bytes of fields that this program does not know; at most 1048576 are read");
+    }
+
+    #[test]
+    fn a_malformed_optional_field_counts_as_missing() {
+        let json = serde_json::to_string(&violated()).unwrap();
+        let malformed = json.replacen('{', r#"{"clocks":7,"stages":{"a":1},"links":"fifo","#, 1);
+        let trace = TraceFile::parse(Path::new("t.json"), malformed.as_bytes()).unwrap();
+        assert_eq!((trace.clocks(), trace.stages(), trace.links().name()), (None, Vec::new(), "fifo"));
     }
 
     #[test]

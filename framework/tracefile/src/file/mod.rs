@@ -8,9 +8,6 @@
 //! | 1 | nodes, messages, timers, durable state, the finding |
 //! | 2 | predicates and their truth in every state, crashes and restarts, what handlers logged, notes and bookmarks |
 //!
-//! The optional fields `test`, `outside`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages`, `disabled`, `titles`,
-//! `layers` and `ending` need no new version.
-//!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
 mod clocks;
@@ -18,9 +15,12 @@ mod disabled;
 mod earlier;
 mod ending;
 mod extensions;
+mod finding;
 mod layers;
 mod load;
+mod optional;
 mod picture;
+mod rename;
 #[cfg(test)]
 mod schema;
 mod stages;
@@ -36,15 +36,14 @@ use crate::values::{ValueId, Values};
 pub use clocks::{Clocks, Span};
 pub use disabled::Disabled;
 pub use earlier::Earlier;
-#[doc(hidden)]
 pub use ending::Ending;
-#[doc(hidden)]
 pub use extensions::Durability;
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep, relative_path};
-#[doc(hidden)]
+pub use finding::{BlamedField, Fault, Finding, VerdictKind};
 pub use layers::Layers;
 pub use load::TraceFileError;
 pub use load::embedded;
+pub use optional::Optional;
 pub use picture::{Cell, Column, Pictures, Row};
 pub use stages::Stage;
 
@@ -52,9 +51,6 @@ pub use stages::Stage;
 const FORMAT: &str = "dstrace";
 /// The version that this crate writes, and the latest that it reads.
 const VERSION: u32 = 2;
-
-/// The [kind](Finding::kind) of a trace without a finding: events that a person chose.
-pub const EXPLORED: &str = "explored";
 
 /// The number of a message in [`TraceFile::messages`].
 pub type MessageId = u32;
@@ -102,9 +98,9 @@ pub struct TraceFile {
     /// The view that people chose.
     #[serde(default, skip_serializing_if = "View::is_empty")]
     pub view: View,
-    /// The unknown fields; they are kept when the file is written again.
+    /// The optional and the unknown fields. They are read separately, once their size is known.
     #[serde(flatten, skip_deserializing)]
-    pub unknown: BTreeMap<String, serde_json::Value>,
+    pub optional: Optional,
 }
 
 /// A predicate of the search, or another one of interest.
@@ -249,80 +245,6 @@ pub struct Search {
     pub prunes: Vec<String>,
     /// The number of events before the trace was minimized.
     pub found_len: usize,
-}
-
-/// The verdict that the trace is about.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Finding {
-    /// The word for the verdict: `violated`, `handler-panicked`, …; `explored` for a trace without a finding.
-    pub kind: String,
-    /// The invariant, goal or predicate, or the handler.
-    pub name: String,
-    /// The reason in words; may be empty.
-    pub reason: String,
-    /// The fields to blame.
-    #[serde(default)]
-    pub blame: Vec<BlamedField>,
-    /// The number of steps at the end of the trace that can repeat forever; usually 0.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub round: usize,
-}
-
-impl Finding {
-    /// The kind as people read it, such as `goal not found`.
-    #[doc(hidden)]
-    pub fn kind_in_words(&self) -> String {
-        if self.kind == "stuck" { "deadlock".to_owned() } else { self.kind.replace('-', " ") }
-    }
-
-    /// The name to print after the kind. A lost goal is stored under the property that it violates, which would read like its opposite.
-    #[doc(hidden)]
-    pub fn subject(&self) -> &str {
-        match self.name.strip_suffix(" is still possible") {
-            Some(goal) if self.kind == "goal-lost" => goal,
-            _ => &self.name,
-        }
-    }
-
-    /// Whether the verdict is that something did not happen, or not in time, or that a test's own check failed.
-    /// No single step is to blame for that.
-    pub fn is_absence(&self) -> bool {
-        matches!(
-            self.kind.as_str(),
-            "goal-not-found"
-                | "time-up"
-                | "waited"
-                | "too-many-events"
-                | "check-failed"
-                | "refused"
-                | "panicked"
-        )
-    }
-
-    /// Whether the [subject](Self::subject) is a property that should have held.
-    #[doc(hidden)]
-    pub fn is_of_property(&self) -> bool {
-        matches!(
-            self.kind.as_str(),
-            "violated" | "livelock" | "goal-not-found" | "goal-lost" | "time-up" | "waited"
-        )
-    }
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it with a reference")]
-fn is_zero(count: &usize) -> bool {
-    *count == 0
-}
-
-/// A field that a predicate blames.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct BlamedField {
-    /// The node.
-    pub node: String,
-    /// The path to the field; empty for the whole node.
-    pub field: String,
 }
 
 /// A node of the system.
@@ -607,7 +529,8 @@ pub struct Step {
     pub lost: Vec<MessageId>,
     /// The failure of the handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub fault: Option<String>,
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub fault: Option<Fault>,
     /// The lines that the handler printed or logged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub log: Vec<String>,
@@ -652,7 +575,7 @@ impl Default for TraceFile {
             notes: Vec::new(),
             marks: Vec::new(),
             view: View::default(),
-            unknown: BTreeMap::new(),
+            optional: Optional::new(),
         }
     }
 }

@@ -7,8 +7,8 @@ use framework::testing::picture;
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
+use super::optional::within;
 
-const PICTURE: &str = "picture";
 /// The largest size of the field in bytes.
 const PICTURE_MAX: usize = 336 << 10;
 /// The largest number of columns of a row.
@@ -104,7 +104,6 @@ pub struct Pictures {
     /// The meaning of the cells; may be empty.
     pub legend: String,
     /// The nodes that vote at first, such as `{1,2,3}`; empty if that is not known.
-    #[doc(hidden)]
     pub voters: String,
     /// The row of each node at the start.
     pub start: Vec<Row>,
@@ -113,7 +112,7 @@ pub struct Pictures {
 }
 
 /// The rows of the table of nodes that a lab or a model supplies.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct StoredPictures {
     /// The meaning of the cells; may be empty.
@@ -163,12 +162,12 @@ impl StoredPictures {
 impl TraceFile {
     /// The rows of the nodes, if the system had a picture. A malformed field counts as missing.
     pub fn pictures(&self) -> Option<Pictures> {
-        let stored = StoredPictures::deserialize(self.unknown.get(PICTURE)?).ok()?;
+        let stored = self.optional.picture.clone()?;
         Some(stored.read(self.nodes.len(), self.steps.len()))
     }
 
     /// Replaces the [rows](Self::pictures). They are left out if they are too large.
     pub fn set_pictures(&mut self, pictures: Option<&Pictures>) {
-        self.set_optional(PICTURE, pictures.map(StoredPictures::of), PICTURE_MAX);
+        self.optional.picture = within(PICTURE_MAX, pictures.map(StoredPictures::of));
     }
 }

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::optional::within;
 use super::{PredicateInfo, PredicateKind, TraceFile, Truth};
 
-const STAGES: &str = "stages";
 /// The largest size of the field in bytes.
 const STAGES_MAX: usize = 8 << 10;
 
@@ -38,7 +38,7 @@ impl PredicateInfo {
 impl TraceFile {
     /// The named stages, in order. A file without the field only names the stage that saved it.
     pub fn stages(&self) -> Vec<Stage> {
-        let stored = self.unknown.get(STAGES).and_then(|stages| Vec::<Stage>::deserialize(stages).ok());
+        let stored = self.optional.stages.clone();
         let mut stages = stored.unwrap_or_else(|| vec![Stage::new(self.history.len(), "")]);
         let own = self.test().and_then(|test| test.stage).unwrap_or_default();
         stages.iter_mut().filter(|stage| stage.name.is_empty()).for_each(|stage| stage.name.clone_from(&own));
@@ -50,11 +50,7 @@ impl TraceFile {
 
     /// Replaces the [stages](Self::stages). Of a list that is too large, the first ones are left out.
     pub fn set_stages(&mut self, stages: &[Stage]) {
-        for first in 0..=stages.len() {
-            self.set_optional(STAGES, Some(&stages[first..]), STAGES_MAX);
-            if self.unknown.contains_key(STAGES) {
-                return;
-            }
-        }
+        let fitting = (0..=stages.len()).find_map(|first| within(STAGES_MAX, Some(&stages[first..])));
+        self.optional.stages = fitting.map(<[Stage]>::to_vec);
     }
 }

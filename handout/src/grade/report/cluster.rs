@@ -4,7 +4,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use portable::titles::title;
 use serde::Deserialize;
 
 use crate::console::count;
@@ -64,8 +63,8 @@ impl Cluster<'_> {
     pub(crate) fn heading(&self) -> String {
         let record = self.exemplar.1;
         let cause = record.word();
-        let what = match (rule(record), record.detector.as_deref().map(title)) {
-            (Some(rule), _) => format!("broke the rule `{}`", title(rule)),
+        let what = match (rule(record), record.detector.as_deref().map(renamed::property)) {
+            (Some(rule), _) => format!("broke the rule `{}`", renamed::property(rule)),
             (None, None) => cause.to_owned(),
             (None, Some(name)) => match cause {
                 "violated" => format!("violated `{name}`"),

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use anyhow::Result;
 use format::gradescope;
-use portable::titles::with_titles;
 use serde_json::{Value, json};
 
 use crate::grade::report::cluster;
@@ -140,7 +139,7 @@ pub(super) fn output(
     let text = match cluster::explained_by(&suite.suite, record, public) {
         Some(best) => {
             let claim = record.claim.trim_end_matches('.');
-            let message = with_titles(record.message.as_deref().unwrap_or_default());
+            let message = super::shown(record.message.as_deref().unwrap_or_default());
             format!(
                 "  {claim}.\n  {message}\n  The cause is most likely the one that is explained under {}.",
                 best.test

@@ -132,6 +132,11 @@ fn save_csv(path: &Path, text: &str) -> Result<()> {
     save(path, format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
 }
 
+/// Returns the sentence of a failure as people read it. Its handout may be older than the present names of properties.
+fn shown(sentence: &str) -> String {
+    portable::formulas::in_words(&renamed::in_sentence(sentence))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

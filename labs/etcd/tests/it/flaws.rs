@@ -91,7 +91,7 @@ fn leases_that_end_although_they_were_kept_alive() {
     let granted = stage(&start, &among(granted, &[SERVER, SECOND, client(1)], &[]));
     let settings = safety::<MistakenServer<RevokesLate>>().max_depth(granted.depth() + 10);
     let settings = among(settings, &[SERVER, SECOND, client(1)], &[SERVER]);
-    assert_violates(&bfs(&granted, &settings), "no lease ends before its time");
+    assert_violates(&bfs(&granted, &settings), "no lease expires early");
 }
 
 /// [#14571](https://github.com/etcd-io/etcd/issues/14571): permissions are checked when a command is given, and not when it is

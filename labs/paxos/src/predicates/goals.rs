@@ -92,8 +92,7 @@ pub fn decide_next<N: Node + Inspect>(server: Address, members: &[Address]) -> P
 
 /// Some server takes a command of a client for chosen.
 pub fn chosen_somewhere<N: Node + Inspect>() -> Predicate {
-    // Shown as "a server considers a command chosen".
-    Predicate::new("a server takes a command for chosen", |view| {
+    Predicate::new("a server considers a command chosen", |view| {
         for (server, node) in view.nodes::<N>() {
             let slots = node.first_non_cleared()..=node.last_non_empty();
             let chosen =

@@ -13,60 +13,64 @@ use crate::predicates::{Group, deciders, describe};
 ///
 /// Source: DSLabs `MARKERS_VALID`.
 pub fn markers_in_order<N: Node + Inspect>() -> Predicate {
-    // Shown as "slot statuses agree with the first and last slot that the server reports".
-    Predicate::for_each("the slots of a server are in order", |server: Address, node: &N| {
-        let (first, last) = (node.first_non_cleared(), node.last_non_empty());
-        let wrong = |slot, why: &str| {
-            let status = node.status(slot);
-            let reason = format!("slot {slot} of {server} is {status:?}, but {why}");
-            Outcome::fails(reason).blaming(server, "log")
-        };
-        if first == 0 || first > last + 1 {
-            return Outcome::fails(format!(
+    Predicate::for_each(
+        "slot statuses agree with the first and last slot that the server reports",
+        |server: Address, node: &N| {
+            let (first, last) = (node.first_non_cleared(), node.last_non_empty());
+            let wrong = |slot, why: &str| {
+                let status = node.status(slot);
+                let reason = format!("slot {slot} of {server} is {status:?}, but {why}");
+                Outcome::fails(reason).blaming(server, "log")
+            };
+            if first == 0 || first > last + 1 {
+                return Outcome::fails(format!(
                 "first_non_cleared of {server} is {first}, and last_non_empty is {last}; slots begin with 1, and the first that is not \
                  cleared comes after the last one at the latest"
             ))
             .blaming(server, "log");
-        }
-        if first > 1 && node.status(first - 1) != SlotStatus::Cleared {
-            return wrong(first - 1, &format!("first_non_cleared is {first}"));
-        }
-        if first - 1 > node.last_executed() {
-            return wrong(first - 1, &format!("last_executed is {}", node.last_executed()));
-        }
-        if last >= first && node.status(last) == SlotStatus::Empty {
-            return wrong(last, "last_non_empty says that it is not empty");
-        }
-        if node.status(last + 1) != SlotStatus::Empty {
-            return wrong(last + 1, &format!("last_non_empty is {last}"));
-        }
-        if let Some(slot) = (first..=last).find(|slot| node.status(*slot) == SlotStatus::Cleared) {
-            return wrong(slot, &format!("first_non_cleared is {first}"));
-        }
-        Outcome::holds()
-    })
+            }
+            if first > 1 && node.status(first - 1) != SlotStatus::Cleared {
+                return wrong(first - 1, &format!("first_non_cleared is {first}"));
+            }
+            if first - 1 > node.last_executed() {
+                return wrong(first - 1, &format!("last_executed is {}", node.last_executed()));
+            }
+            if last >= first && node.status(last) == SlotStatus::Empty {
+                return wrong(last, "last_non_empty says that it is not empty");
+            }
+            if node.status(last + 1) != SlotStatus::Empty {
+                return wrong(last + 1, &format!("last_non_empty is {last}"));
+            }
+            if let Some(slot) = (first..=last).find(|slot| node.status(*slot) == SlotStatus::Cleared) {
+                return wrong(slot, &format!("first_non_cleared is {first}"));
+            }
+            Outcome::holds()
+        },
+    )
 }
 
 /// No two servers take different commands for chosen in the same slot.
 ///
 /// Source: DSLabs `LOGS_CONSISTENT`.
 pub fn one_command_a_slot<N: Node + Inspect>() -> Predicate {
-    // Shown as "at most one command is chosen per slot".
-    Predicate::for_each_pair("one command a slot", |(a, one): (Address, &N), (b, other): (Address, &N)| {
-        let first = one.first_non_cleared().max(other.first_non_cleared());
-        let last = one.last_non_empty().min(other.last_non_empty());
-        let chosen = |slot| [one.status(slot), other.status(slot)] == [SlotStatus::Chosen; 2];
-        match (first..=last).find(|slot| chosen(*slot) && one.command(*slot) != other.command(*slot)) {
-            None => Outcome::holds(),
-            Some(slot) => Outcome::fails(format!(
-                "in slot {slot}, {a} treats {} as chosen, but {b} treats {} as chosen",
-                describe(one, slot),
-                describe(other, slot)
-            ))
-            .blaming(a, "log")
-            .blaming(b, "log"),
-        }
-    })
+    Predicate::for_each_pair(
+        "at most one command is chosen per slot",
+        |(a, one): (Address, &N), (b, other): (Address, &N)| {
+            let first = one.first_non_cleared().max(other.first_non_cleared());
+            let last = one.last_non_empty().min(other.last_non_empty());
+            let chosen = |slot| [one.status(slot), other.status(slot)] == [SlotStatus::Chosen; 2];
+            match (first..=last).find(|slot| chosen(*slot) && one.command(*slot) != other.command(*slot)) {
+                None => Outcome::holds(),
+                Some(slot) => Outcome::fails(format!(
+                    "in slot {slot}, {a} treats {} as chosen, but {b} treats {} as chosen",
+                    describe(one, slot),
+                    describe(other, slot)
+                ))
+                .blaming(a, "log")
+                .blaming(b, "log"),
+            }
+        },
+    )
 }
 
 /// A command that a server takes for chosen was accepted by a majority. Servers that have cleared the slot count, and so do servers
@@ -127,8 +131,7 @@ pub fn chosen_by_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
 /// It is a rule of this lab. Other systems send the whole store to a server that is too late.
 pub fn cleared_when_all_executed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "a slot is garbage-collected only after all servers have executed it".
-    Predicate::new("commands are forgotten when all servers have executed them", move |view| {
+    Predicate::new("a slot is garbage-collected only after all servers have executed it", move |view| {
         let cleared = view.nodes::<N>().map(|(server, node)| (node.first_non_cleared() - 1, server)).max();
         let Some((slot, server)) = cleared.filter(|(slot, _)| *slot > 0) else { return Outcome::holds() };
         let knows = |node: &N| matches!(node.status(slot), SlotStatus::Chosen | SlotStatus::Cleared);
@@ -150,8 +153,7 @@ pub fn cleared_when_all_executed<N: Node + Inspect>(group: &Group<N>) -> Predica
 /// in one of them.
 pub fn results_are_chosen<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "acknowledged writes were accepted by a majority".
-    Predicate::new("finished writes are accepted by a majority", move |view| {
+    Predicate::new("acknowledged writes were accepted by a majority", move |view| {
         let mut all = None;
         let mut copies = None;
         for worker in view.workers() {

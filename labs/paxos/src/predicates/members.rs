@@ -22,37 +22,39 @@ pub(super) fn known(members: Option<&BTreeSet<Address>>) -> String {
 
 /// The members that decide about slot `n + alpha` are those that the store names after slot `n`; the first ones until it names any.
 pub fn members_are_those_of_the_store<N: Node + Inspect>(first: BTreeSet<Address>, alpha: u64) -> Predicate {
-    // Shown as "each slot uses the membership that was stored alpha slots earlier".
-    Predicate::for_each("members are those that the store has named", move |server: Address, node: &N| {
-        let (executed, slot) = (node.last_executed(), node.last_executed() + alpha);
-        // After an invalid value, the store no longer shows the members.
-        let named =
-            members::value(node.store()).map_or_else(|| Some(first.clone()), |value| members::parse(&value));
-        let Some(named) = named else { return Outcome::holds() };
-        let decide = node.members(slot);
-        // A server that joins need not know the first members.
-        if decide == Some(&named) || decide.is_none() && !first.contains(&server) {
-            return Outcome::holds();
-        }
-        if executed == 0 && decide.is_none() && node.members(1).is_none() {
-            let reason = format!(
-                "`Inspect::members` still returns `None`, as in the skeleton, although {server} is one of the first members"
-            );
-            return Outcome::fails(reason).blaming(server, "");
-        }
-        Outcome::fails(format!(
+    Predicate::for_each(
+        "each slot uses the membership that was stored alpha slots earlier",
+        move |server: Address, node: &N| {
+            let (executed, slot) = (node.last_executed(), node.last_executed() + alpha);
+            // After an invalid value, the store no longer shows the members.
+            let named = members::value(node.store())
+                .map_or_else(|| Some(first.clone()), |value| members::parse(&value));
+            let Some(named) = named else { return Outcome::holds() };
+            let decide = node.members(slot);
+            // A server that joins need not know the first members.
+            if decide == Some(&named) || decide.is_none() && !first.contains(&server) {
+                return Outcome::holds();
+            }
+            if executed == 0 && decide.is_none() && node.members(1).is_none() {
+                let reason = format!(
+                    "`Inspect::members` still returns `None`, as in the skeleton, although {server} is one of the first members"
+                );
+                return Outcome::fails(reason).blaming(server, "");
+            }
+            Outcome::fails(format!(
             "{server} has executed slot {executed}, after which the store names {}; they decide slot {slot}, {alpha} later, but {server} has its members as {}",
             names(&named),
             known(decide)
         ))
         .blaming(server, "")
-    })
+        },
+    )
 }
 
 /// Two servers that know the members of a slot name the same ones.
 pub fn one_set_of_members_a_slot<N: Node + Inspect>(alpha: u64) -> Predicate {
     Predicate::for_each_pair(
-        "one set of members a slot",
+        "servers agree on each slot's membership",
         move |(a, one): (Address, &N), (b, other): (Address, &N)| {
             let executed = [one.last_executed(), other.last_executed()];
             let [Some(least), Some(most)] = [executed.iter().min(), executed.iter().max()] else {
@@ -81,8 +83,7 @@ pub fn one_set_of_members_a_slot<N: Node + Inspect>(alpha: u64) -> Predicate {
 /// That some server has executed them would be too much to ask, since the leader may have forgotten that in a crash.
 pub fn nothing_runs_ahead<N: Node + Inspect>(group: &Group<N>, alpha: u64) -> Predicate {
     let group = group.clone();
-    // Shown as "no proposal is made for a slot whose membership is unknown".
-    Predicate::new("nothing is proposed before its members are known", move |view| {
+    Predicate::new("no proposal is made for a slot whose membership is unknown", move |view| {
         let is_blind = |node: &N| node.leads() && node.members(node.last_executed() + 1).is_none();
         if let Some((server, _)) = view.nodes::<N>().find(|(_, node)| is_blind(node)) {
             return Outcome::fails(format!("{server} leads, but knows no members for its next slot"))

@@ -25,13 +25,10 @@ impl<N: Node + Inspect> Group<N> {
             Rule::of_steps(p::chosen_commands_never_change::<N>()),
             Rule::of_steps(p::slots_are_never_emptied::<N>()),
             Rule::new("an executed slot stays chosen", Self::stays_chosen),
-            // Shown as "a leader has promises from a majority".
-            rule("a leader has promises", Self::leader_has_promises),
+            rule("a leader has promises from a majority", Self::leader_has_promises),
             rule("a leader proposes what is chosen", Self::proposes_what_is_chosen),
-            // Shown as "a chosen command never changes".
-            rule("a chosen command stays", Self::keeps_chosen),
-            // Shown as "a command is chosen only when a majority has accepted it".
-            rule("a majority chooses", Self::majority_chooses),
+            rule("a chosen command never changes", Self::keeps_chosen),
+            rule("a command is chosen only when a majority has accepted it", Self::majority_chooses),
             rule("slots are executed in order", Self::executes_in_order),
             rule("accepted commands survive a restart", Self::crash_loses_nothing).about("persist recover"),
         ]

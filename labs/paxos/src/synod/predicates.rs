@@ -69,8 +69,7 @@ pub fn decided_by_majority<D: Design>() -> Predicate {
 /// Agreement rests on this, and may take several more ballots to fail without it. It says nothing about a design with messages of its own.
 /// It does not judge a network with over 200 answers: proposers that never stop would slow a search down until its time limit.
 pub fn promises_hide_nothing() -> Predicate {
-    // Shown as "a promise reports the highest proposal accepted".
-    Predicate::new("a promise hides no accepted proposal", |view| {
+    Predicate::new("a promise reports the highest proposal accepted", |view| {
         let (mut promises, mut acknowledged) = (Vec::new(), BTreeSet::new());
         let is_crowded = view.any_envelope(|envelope| {
             match envelope.message.get() {

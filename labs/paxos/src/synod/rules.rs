@@ -31,15 +31,11 @@ pub fn rules<D: Design>() -> Vec<Rule> {
         Rule::new(name, move |path, number| check(&Step::of::<D>(path, number)?))
     };
     vec![
-        // Shown as "each proposal number is used for one value".
-        rule("a number has one proposal", number_is_unique),
+        rule("each proposal number is used for one value", number_is_unique),
         rule("a promise is kept", promise_is_kept),
-        // Shown as "an acceptor records each proposal that it accepts".
-        rule("an acceptor has what it accepted", acceptor_has_its_proposal),
-        // Shown as "a promise reports the accepted proposal".
-        rule("a promise is true", promise_is_true),
-        // Shown as "a proposal follows promises from a majority".
-        rule("a proposal has promises", proposal_has_promises),
+        rule("an acceptor records each proposal that it accepts", acceptor_has_its_proposal),
+        rule("a promise reports the accepted proposal", promise_is_true),
+        rule("a proposal follows promises from a majority", proposal_has_promises),
         rule("a chosen value is the only one proposed", chosen_value_stays),
         rule("a decided value is chosen", decision_is_chosen),
     ]

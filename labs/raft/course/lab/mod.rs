@@ -70,8 +70,12 @@ impl Lab for Raft {
         "raft"
     }
 
-    fn has_titles(&self) -> bool {
+    fn is_of_course(&self) -> bool {
         true
+    }
+
+    fn renamer(&self) -> Option<fn(&str) -> String> {
+        Some(renamed::in_sentence)
     }
 
     fn about(&self) -> &'static str {
@@ -371,8 +375,7 @@ fn any_term_above(term: u64) -> Predicate {
 }
 
 fn index_above(index: u64) -> Predicate {
-    // Shown as "a log is longer than {index} entries".
-    Predicate::holds(format!("a log ends after index {index}"), move |view| {
+    Predicate::holds(format!("a log is longer than {index} entries"), move |view| {
         view.nodes::<RaftServer>().any(|(_, server)| Inspect::last_index(server) > index)
             || view.nodes::<LeaseServer>().any(|(_, server)| Inspect::last_index(server) > index)
     })
@@ -447,36 +450,36 @@ mod tests {
         election safety
         a leader has the votes of a majority
         last_applied ≤ commit_index ≤ last index
-        a snapshot covers what was discarded and nothing that is not applied
+        a snapshot covers all discarded entries and only applied ones
         terms never decrease along a log
         log matching
         state machine safety
-        snapshots are of what is committed
+        snapshots contain only committed entries
         leader completeness
         committed entries are in the logs of a majority
-        a store is what the applied entries make of it
+        the store matches the applied log entries
         stores agree
-        finished writes are in the logs of a majority
-        clients got the expected results
+        acknowledged writes are stored on a majority
+        every client gets the right results
         term, vote and log are persisted
         ");
         insta::assert_snapshot!(steps.join("\n"), @r"
         terms never decrease
-        one vote a term
-        leaders were candidates
+        at most one vote per term
+        only a candidate becomes leader
         commit_index never decreases
         committed entries never change
         leader append-only
-        only entries of its own term are committed by a leader
-        entries are made by leaders
+        a leader counts replicas only for entries of its current term
+        only leaders create entries
         last_applied never decreases
-        snapshots never get older
-        a crash loses no term, no vote and no committed entry
+        the snapshot index and the first log index never decrease
+        term, vote and committed entries survive a crash
         a follower removes only entries that its leader lacks
-        asking for pre-votes keeps the term
-        a vote goes to a server that has reached its term
-        a new term is one's own election or another server's term
-        a message of an earlier term changes no term and no role
+        a pre-vote does not change the term
+        a vote in term T goes to a candidate that has reached term T
+        a term increases only by starting an election or by seeing a higher term
+        a stale message changes neither term nor role
         ");
     }
 
@@ -491,7 +494,7 @@ mod tests {
     fn a_recorded_run_may_have_got_any_commands() {
         for (admin, property) in [
             ("CHANGE:1,2", "an administrator's command is executed once"),
-            ("", "a message of an earlier term changes no term and no role"),
+            ("", "a stale message changes neither term nor role"),
         ] {
             let is_checked = |options: &LabOptions| {
                 let scenario = Raft.scenario(options).unwrap();
@@ -535,7 +538,7 @@ mod tests {
             ("log matching", 3),
             ("term, vote and log are persisted", 4),
             ("logs are compacted", 5),
-            ("reads make no entries", 6),
+            ("reads are not appended to the log", 6),
             ("voters change by joint consensus", 8),
         ] {
             assert!(has(first, name) && !has(first - 1, name), "{name}");
@@ -547,7 +550,7 @@ mod tests {
     fn an_option_of_the_user_turns_off_the_properties_that_it_contradicts() {
         for (part, option, value, property) in [
             (5, "pipelining", "true", "logs are compacted"),
-            (6, "read-index", "false", "reads make no entries"),
+            (6, "read-index", "false", "reads are not appended to the log"),
         ] {
             let mut options = of_part(part);
             for (name, value) in Raft.preset(&options).into_iter().chain([(option, value.to_owned())]) {

@@ -22,8 +22,7 @@ const TIMERS_MAX: usize = 100;
 /// a bare majority, of the followers that lag most. However a design measures its timeout, it has then heard from a majority within it.
 pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "a leader that hears from a majority does not step down".
-    Predicate::new("a leader that a majority answers stays", move |view| {
+    Predicate::new("a leader that hears from a majority does not step down", move |view| {
         let mut leaders = view.nodes::<N>().filter(|(server, node)| {
             node.role() == Role::Leader && group.latest_configuration(node).voters.contains(server)
         });

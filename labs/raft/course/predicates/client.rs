@@ -15,8 +15,7 @@ use crate::predicates::{Group, Seen};
 /// have had the entry there.
 pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "acknowledged writes are stored on a majority".
-    Predicate::new("finished writes are in the logs of a majority", move |view| {
+    Predicate::new("acknowledged writes are stored on a majority", move |view| {
         let mut servers = None;
         for worker in view.workers() {
             let (client, mut next) = (worker.address(), 1);
@@ -93,8 +92,7 @@ fn a_majority_has_discarded<N: Node + Inspect>(group: &Group<N>, servers: &[(Add
 /// No log contains a read: with [`read_index`](crate::Options::read_index) every read is answered without an entry, also one
 /// that comes a second time. (Part 6)
 pub fn reads_make_no_entries<N: Node + Inspect>() -> Predicate {
-    // Shown as "reads are not appended to the log".
-    Predicate::for_each("reads make no entries", |server: Address, node: &N| {
+    Predicate::for_each("reads are not appended to the log", |server: Address, node: &N| {
         let read = (node.first_index()..=node.last_index()).find_map(|index| {
             let EntryKind::Command(command) = node.entry(index)?.kind else { return None };
             matches!(command.command, KvCommand::Get { .. }).then_some((index, command))

@@ -95,10 +95,7 @@ pub fn has_command<N: Node + Inspect>(server: Address, client: Address, sequence
 
 /// `server` has discarded the beginning of its log.
 pub fn discarded<N: Node + Inspect>(server: Address) -> Predicate {
-    // Shown as "{server} has compacted its log".
-    of_server(server, format!("{server} has discarded the beginning of its log"), |node: &N| {
-        node.first_index() > 1
-    })
+    of_server(server, format!("{server} has compacted its log"), |node: &N| node.first_index() > 1)
 }
 
 /// In the store of `server`, `key` has this value.

@@ -55,8 +55,7 @@ pub fn some_leader_reads_alone<D: Design + Default>() -> Predicate {
 /// A paused leader may still believe in a lease that is overdue, and is not judged. This is a property of steps because a violation
 /// ends with the lease, and walks check those of states only now and then.
 pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
-    // Shown as "a leader with a lease knows of every commit".
-    const NAME: &str = "a leader that reads alone knows of every commit";
+    const NAME: &str = "a leader with a lease knows of every commit";
     let is_current = Predicate::new(NAME, |view| {
         let leaders = view.nodes::<D::Server>().filter(|(_, node)| node.role() == Role::Leader);
         for (leader, node) in leaders {
@@ -120,16 +119,18 @@ pub fn lease_rules<D: Design + Default>(group: &Group<D::Server>) -> Vec<Rule> {
         );
         (!is_alone && !is_timed).then(|| Breach::at(number, reason))
     });
-    // Shown as "lease reads wait until the leader knows all earlier commits".
-    let knows_commits = Rule::new("a lease needs the commits of earlier terms", |path, number| {
-        let (leader, node) = reading::<D>(path, number)?;
-        let next = node.commit_index() + 1;
-        let term = node.entry(next).map(|entry| entry.term).filter(|term| *term < node.current_term())?;
-        let reason = format!(
-            "{leader} would answer a read without a round trip, but does not know whether entry {next} of term {term} is committed"
-        );
-        Some(Breach::at(number, reason))
-    });
+    let knows_commits = Rule::new(
+        "lease reads wait until the leader knows all earlier commits",
+        |path, number| {
+            let (leader, node) = reading::<D>(path, number)?;
+            let next = node.commit_index() + 1;
+            let term = node.entry(next).map(|entry| entry.term).filter(|term| *term < node.current_term())?;
+            let reason = format!(
+                "{leader} would answer a read without a round trip, but does not know whether entry {next} of term {term} is committed"
+            );
+            Some(Breach::at(number, reason))
+        },
+    );
     let is_current = lease_reads_are_current::<D>();
     let excludes = Rule::new("no later leader commits during a lease", move |path, number| {
         let step =

@@ -36,8 +36,7 @@ pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
 /// (Section 6, and the rule that the single-server changes of 2014 lacked)
 pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "a new configuration is appended only after the previous one commits".
-    Predicate::new("a configuration follows only one that is committed", move |view| {
+    Predicate::new("a new configuration is appended only after the previous one commits", move |view| {
         let mut servers = None;
         for (server, node) in view.nodes::<N>() {
             if node.configuration().is_none() {
@@ -175,8 +174,7 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let votes = |configuration: &Configuration, server: Address| {
         configuration.voters.contains(&server) || configuration.outgoing.contains(&server)
     };
-    // Shown as "only voters start elections".
-    Predicate::for_each("only voters stand for election", move |server: Address, node: &N| {
+    Predicate::for_each("only voters start elections", move |server: Address, node: &N| {
         let role = match node.role() {
             Role::Follower => return Outcome::holds(),
             Role::PreCandidate => "asks for votes",
@@ -236,8 +234,7 @@ pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPre
 /// logs of a majority of the new voters. Groups in which a server has discarded the beginning of its log are not judged.
 pub fn finished_changes_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
-    // Shown as "acknowledged membership changes are stored on a majority".
-    Predicate::new("finished changes are in the logs of a majority", move |view| {
+    Predicate::new("acknowledged membership changes are stored on a majority", move |view| {
         for worker in view.workers() {
             let results = worker.results::<AdminResponse>().unwrap_or_default();
             for i in (0..results.len()).filter(|i| results[*i] == AdminResponse::Ok) {

@@ -58,8 +58,7 @@ pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, Str
 /// log has the committed entries.
 pub fn durable_state_survives<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
-    // Shown as "term, vote and committed entries survive a crash".
-    StepPredicate::new("a crash loses no term, no vote and no committed entry", move |step| {
+    StepPredicate::new("term, vote and committed entries survive a crash", move |step| {
         let server: Address = step.event.node();
         if !matches!(step.event, Event::Crash { .. }) {
             return Outcome::holds();

@@ -24,8 +24,7 @@ const MESSAGES_MAX: usize = 30;
 /// mistake shows without that election.
 pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> Predicate {
     let group = group.clone();
-    // Shown as "leadership is confirmed after each read arrives".
-    Predicate::new("a new read needs new confirmations", move |view| {
+    Predicate::new("leadership is confirmed after each read arrives", move |view| {
         let mut leaders = view.nodes::<D::Server>().filter(|(_, node)| node.role() == Role::Leader);
         leaders.find_map(|leader| unconfirmed_read::<D>(&group, view, leader)).unwrap_or_else(Outcome::holds)
     })

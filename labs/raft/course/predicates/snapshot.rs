@@ -12,8 +12,7 @@ use crate::predicates::{Group, term_at};
 /// keeps although the snapshot covers them end with the same term as the snapshot.
 pub fn snapshot_in_order<N: Node + Inspect>() -> Predicate {
     Predicate::for_each(
-        // Shown as "a snapshot covers all discarded entries and only applied ones".
-        "a snapshot covers what was discarded and nothing that is not applied",
+        "a snapshot covers all discarded entries and only applied ones",
         |server: Address, node: &N| match out_of_order(server, node) {
             None => Outcome::holds(),
             Some(reason) => Outcome::fails(reason).blaming(server, "snapshot").blaming(server, "log"),
@@ -121,11 +120,13 @@ pub fn snapshots_agree<N: Node + Inspect>() -> Predicate {
             _ => Outcome::holds(),
         }
     }
-    // Shown as "snapshots contain only committed entries".
-    Predicate::for_each_pair("snapshots are of what is committed", |a: (Address, &N), b: (Address, &N)| {
-        let outcome = check(a, b);
-        if outcome.is_ok() { check(b, a) } else { outcome }
-    })
+    Predicate::for_each_pair(
+        "snapshots contain only committed entries",
+        |a: (Address, &N), b: (Address, &N)| {
+            let outcome = check(a, b);
+            if outcome.is_ok() { check(b, a) } else { outcome }
+        },
+    )
 }
 
 /// Returns the newest configuration up to an index that a server has committed, if there is one; the outer `None` means that
@@ -174,25 +175,27 @@ fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) ->
 /// While a server is up, a snapshot is never replaced by an older one, and discarded entries do not come back.
 pub fn snapshots_never_get_older<N: Node + Inspect>() -> StepPredicate {
     let end = |node: &N| node.snapshot().map_or(0, |snapshot| snapshot.last_included_index);
-    // Shown as "the snapshot index and the first log index never decrease".
-    StepPredicate::for_each("snapshots never get older", move |server, before: &N, after: &N, _| {
-        let (old, new) = (end(before), end(after));
-        if new < old {
-            return Outcome::fails(format!(
-                "{server} had a snapshot up to index {old}, and replaced it by one up to index {new}"
-            ))
-            .blaming(server, "snapshot");
-        }
-        if after.first_index() < before.first_index() {
-            return Outcome::fails(format!(
-                "the log of {server} began at index {}, and now it begins at index {}",
-                before.first_index(),
-                after.first_index()
-            ))
-            .blaming(server, "log");
-        }
-        Outcome::holds()
-    })
+    StepPredicate::for_each(
+        "the snapshot index and the first log index never decrease",
+        move |server, before: &N, after: &N, _| {
+            let (old, new) = (end(before), end(after));
+            if new < old {
+                return Outcome::fails(format!(
+                    "{server} had a snapshot up to index {old}, and replaced it by one up to index {new}"
+                ))
+                .blaming(server, "snapshot");
+            }
+            if after.first_index() < before.first_index() {
+                return Outcome::fails(format!(
+                    "the log of {server} began at index {}, and now it begins at index {}",
+                    before.first_index(),
+                    after.first_index()
+                ))
+                .blaming(server, "log");
+            }
+            Outcome::holds()
+        },
+    )
 }
 
 /// If a server crashed now, no entry would be missing after its restart: the snapshot covers those that the log lacks, and the

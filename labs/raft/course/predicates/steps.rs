@@ -23,8 +23,7 @@ pub fn terms_never_decrease<N: Node + Inspect>() -> StepPredicate {
 ///
 /// In a term in which it has not voted, a server may vote at any time, even for a server that leads already.
 pub fn one_vote_a_term<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "at most one vote per term".
-    StepPredicate::for_each("one vote a term", |server, before: &N, after: &N, _| {
+    StepPredicate::for_each("at most one vote per term", |server, before: &N, after: &N, _| {
         let term = before.current_term();
         let Some(first) = before.voted_for() else { return Outcome::holds() };
         if after.current_term() != term || after.voted_for() == Some(first) {
@@ -42,8 +41,7 @@ pub fn one_vote_a_term<N: Node + Inspect>() -> StepPredicate {
 /// Only a candidate becomes leader. In a group of one, a server may do both in one step.
 pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
-    // Shown as "only a candidate becomes leader".
-    StepPredicate::for_each("leaders were candidates", move |server, before: &N, after: &N, _| {
+    StepPredicate::for_each("only a candidate becomes leader", move |server, before: &N, after: &N, _| {
         let new_leader = after.role() == Role::Leader
             && (before.role() != Role::Leader || before.current_term() != after.current_term());
         let elected = before.role() == Role::Candidate && before.current_term() == after.current_term();
@@ -151,8 +149,7 @@ pub fn leader_append_only<N: Node + Inspect>() -> StepPredicate {
 /// 5.4.2, Figure 8)
 pub fn only_own_term_is_counted<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::for_each(
-        // Shown as "a leader counts replicas only for entries of its current term".
-        "only entries of its own term are committed by a leader",
+        "a leader counts replicas only for entries of its current term",
         |server, before: &N, after: &N, _| {
             let term = after.current_term();
             let leads = before.role() == Role::Leader
@@ -180,8 +177,7 @@ pub fn only_own_term_is_counted<N: Node + Inspect>() -> StepPredicate {
 /// The stronger "the leader of its term is the first to have a new entry" is false: the leader may have lost an entry that a
 /// message still carries.
 pub fn entries_are_made_by_leaders<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "only leaders create entries".
-    StepPredicate::for_each("entries are made by leaders", |server, before: &N, after: &N, event| {
+    StepPredicate::for_each("only leaders create entries", |server, before: &N, after: &N, event| {
         // All servers have the label `server`; every other sender is a client.
         let from_server = matches!(event, Event::Deliver(e) if e.from.label() == server.label());
         if from_server || may_release_events(event) {
@@ -235,8 +231,7 @@ pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
 
 /// A timeout after which a server asks for pre-votes leaves its term as it is. (Part 7)
 pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "a pre-vote does not change the term".
-    StepPredicate::for_each("asking for pre-votes keeps the term", |server, before: &N, after: &N, event| {
+    StepPredicate::for_each("a pre-vote does not change the term", |server, before: &N, after: &N, event| {
         let (old, new) = (before.current_term(), after.current_term());
         let is_timeout = matches!(event, Event::Fire { .. }) && !may_release_events(event);
         if new == old || after.role() != Role::PreCandidate || !is_timeout {
@@ -251,30 +246,31 @@ impl<N: Node + Inspect> Group<N> {
     /// A server's term rises by an election of its own, or to a term that another server has reached. (Figure 2, All Servers)
     pub(super) fn terms_have_a_source(&self) -> StepPredicate {
         let group = self.clone();
-        // Shown as "a term increases only by starting an election or by seeing a higher term".
-        StepPredicate::new("a new term is one's own election or another server's term", move |step| {
-            let Some((server, before, after)) = changed::<N>(step) else { return Outcome::holds() };
-            let term = after.current_term();
-            let has_it = |other| {
-                other != server
-                    && group.look(step.after, other).is_some_and(|node| node.current_term() >= term)
-            };
-            if term <= before.current_term()
-                || after.voted_for() == Some(server)
-                || group.addresses().any(has_it)
-            {
-                return Outcome::holds();
-            }
-            Outcome::fails(format!("{server} went to term {term} without standing for election, and no other server has reached it"))
+        StepPredicate::new(
+            "a term increases only by starting an election or by seeing a higher term",
+            move |step| {
+                let Some((server, before, after)) = changed::<N>(step) else { return Outcome::holds() };
+                let term = after.current_term();
+                let has_it = |other| {
+                    other != server
+                        && group.look(step.after, other).is_some_and(|node| node.current_term() >= term)
+                };
+                if term <= before.current_term()
+                    || after.voted_for() == Some(server)
+                    || group.addresses().any(has_it)
+                {
+                    return Outcome::holds();
+                }
+                Outcome::fails(format!("{server} went to term {term} without standing for election, and no other server has reached it"))
                 .blaming(server, "current_term")
-        })
+            },
+        )
     }
 }
 
 /// A vote goes to a server that has reached its term. (Figure 2, RequestVote, receiver 1)
 pub(super) fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "a vote in term T goes to a candidate that has reached term T".
-    StepPredicate::new("a vote goes to a server that has reached its term", |step| {
+    StepPredicate::new("a vote in term T goes to a candidate that has reached term T", |step| {
         let behind = || {
             let (server, before, after) = changed::<N>(step)?;
             let (candidate, term) = (after.voted_for()?, after.current_term());
@@ -293,8 +289,7 @@ pub(super) fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
 
 /// A message from a server in an earlier term changes neither term nor role. Only pre-votes count across terms. (Section 5.1)
 pub(super) fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "a stale message changes neither term nor role".
-    StepPredicate::new("a message of an earlier term changes no term and no role", |step| {
+    StepPredicate::new("a stale message changes neither term nor role", |step| {
         let disturbed = || {
             let Event::Deliver(envelope) = step.event else { return None };
             let (server, before, after) = changed::<N>(step)?;

@@ -12,8 +12,7 @@ use crate::inspect::{EntryKind, EntryView, Inspect};
 /// The log is replayed here, by a few lines that do not use a solution's store or session table. Servers that have
 /// discarded the beginning of their log are not judged.
 pub fn store_matches_log<N: Node + Inspect>() -> Predicate {
-    // Shown as "the store matches the applied log entries".
-    Predicate::for_each("a store is what the applied entries make of it", |server: Address, node: &N| {
+    Predicate::for_each("the store matches the applied log entries", |server: Address, node: &N| {
         if node.first_index() > 1 {
             return Outcome::holds();
         }

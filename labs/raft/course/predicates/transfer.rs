@@ -13,8 +13,7 @@ use crate::predicates::term_at;
 ///
 /// Both halves are tried on copies of the servers. Timers are not judged, because one may abort the transfer.
 pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
-    // Shown as "a leader accepts no commands during a leadership transfer".
-    StepPredicate::new("a leader that hands over accepts no commands", |step| {
+    StepPredicate::new("a leader accepts no commands during a leadership transfer", |step| {
         let leader = step.event.node();
         let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
         // A change that has begun must continue.

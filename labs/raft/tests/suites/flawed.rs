@@ -19,13 +19,13 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "naive+VotesAgain",
         part: "part2",
         test: "t10_search_election_safety",
-        detector: "one vote a term",
+        detector: "at most one vote per term",
     },
     Flawed {
         design: "batching+ForgetsVote",
         part: "part2",
         test: "t10_search_election_safety",
-        detector: "one vote a term",
+        detector: "at most one vote per term",
     },
     Flawed {
         design: "streaming+HalfIsEnough",
@@ -37,7 +37,7 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "naive+CountsOldTerms",
         part: "part3",
         test: "t17_search_figure8_counted",
-        detector: "only entries of its own term are committed by a leader",
+        detector: "a leader counts replicas only for entries of its current term",
     },
     Flawed {
         design: "naive+CountsOldTerms",
@@ -85,13 +85,13 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "batching+SkipsEntries",
         part: "part3",
         test: "t21_search_old_messages",
-        detector: "a store is what the applied entries make of it",
+        detector: "the store matches the applied log entries",
     },
     Flawed {
         design: "naive+AnswersEarly",
         part: "part3",
         test: "t14_search_two_commands",
-        detector: "finished writes are in the logs of a majority",
+        detector: "acknowledged writes are stored on a majority",
     },
     Flawed {
         design: "naive+LosesVote",
@@ -163,7 +163,7 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "batching+AsksForNothing",
         part: "part7",
         test: "t07_search_prevote_keeps_term",
-        detector: "who lacks an entry of those who answer does not stand",
+        detector: "a server with an outdated log loses the pre-vote",
     },
     Flawed {
         design: "streaming+AskingRaisesTerms",
@@ -181,7 +181,7 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "etcd-like+StandsTooEarly",
         part: "part7",
         test: "t12_search_transfer",
-        detector: "who shall lead stands when its log is complete",
+        detector: "the transfer target starts an election only after it has caught up",
     },
     Flawed {
         design: "batching+OneCount",
@@ -223,12 +223,12 @@ pub(crate) const FLAWS: [Flawed; 36] = [
         design: "naive+ChangesAtAnyTime",
         part: "part8",
         test: "t40_search_one_change_at_a_time",
-        detector: "a configuration follows only one that is committed",
+        detector: "a new configuration is appended only after the previous one commits",
     },
     Flawed {
         design: "naive+TellsEarly",
         part: "part8",
         test: "t45_search_administrators_are_told",
-        detector: "finished changes are in the logs of a majority",
+        detector: "acknowledged membership changes are stored on a majority",
     },
 ];

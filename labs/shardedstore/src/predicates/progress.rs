@@ -19,8 +19,7 @@ use crate::inspect::Inspect;
 ///
 /// A run is excused while a new leader [waits for a command](Inspect::awaits_command).
 pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
-    // Shown as "groups answer clients and complete shard transfers".
-    let healing = Healing::new("groups answer clients and finish moves")
+    let healing = Healing::new("groups answer clients and complete shard transfers")
         .when(move |view, connected| configurations(view) > 0 && is_enough(view, connected, servers))
         .unless(move |view, connected| {
             // A single server that restarts with an empty store gets a command: the first configuration.

@@ -22,19 +22,16 @@ pub fn rules<S: Node + Inspect>() -> Vec<Rule> {
         Rule::new(name, move |path, number| check(&History::of::<S>(path), number)).windowed()
     };
     vec![
-        // Shown as "configuration numbers never decrease".
-        rule("configurations never go back", moves::configuration_never_goes_back),
+        rule("configuration numbers never decrease", moves::configuration_never_goes_back),
         rule("no configuration is skipped", moves::no_configuration_is_skipped),
         rule("a group takes over only its own shards", moves::only_own_shards_are_taken),
         rule("a shard is served in one place", moves::shard_is_in_one_place),
         rule("a shard is kept until its new owner has it", moves::shard_is_kept).of_obstacles(),
-        // Shown as "a shard contains every acknowledged append".
-        rule("a shard has its finished appends", |path, number| {
+        rule("a shard contains every acknowledged append", |path, number| {
             values::arrive(path, number, Writes::Appends)
         }),
         rule("a shard arrives with its values", |path, number| values::arrive(path, number, Writes::Puts)),
-        // Shown as "applied appends are never lost".
-        rule("appends stay", |path, number| values::stay(path, number, Writes::Appends)),
+        rule("applied appends are never lost", |path, number| values::stay(path, number, Writes::Appends)),
         rule("a value is replaced only by a later write", |path, number| {
             values::stay(path, number, Writes::Puts)
         }),

@@ -17,9 +17,9 @@ use framework::testing::{
 };
 use supervisor::{Activity, Supervision};
 use tracefile::file::{
-    BlamedField, Disabled, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo,
-    NodeState, Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Stage, Step, Timer, TraceFile,
-    Truth,
+    BlamedField, Disabled, Encoded, Fault, Finding, Happening, Interrupted, Message, MessageId, Network,
+    NodeInfo, NodeState, Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Stage, Step, Timer,
+    TraceFile, Truth,
 };
 
 pub use self::handler_log::{Recording, is_recording, unrecorded};
@@ -221,10 +221,10 @@ impl<'a> Recorder<'a> {
     pub fn steps(&mut self, trace: &Trace, verdict: &Verdict, delivery: &Delivery) {
         // The event at which a handler failed is not tried again: the handler might not return.
         let (fine, failing) = match (fault(verdict), trace.events.split_last()) {
-            (Some((what, fault)), Some((last, before)))
+            (Some(fault), Some((last, before)))
                 if last.node() == fault.node && last.handler() == fault.handler =>
             {
-                (before, Some((last, format!("the handler {what}: {}", fault.problem))))
+                (before, Some((last, Fault { kind: verdict.kind(), problem: fault.problem.clone() })))
             }
             _ => (&trace.events[..], None),
         };
@@ -233,10 +233,10 @@ impl<'a> Recorder<'a> {
             self.step(&pair[0], event, &pair[1]);
         }
         let panics = stuck.is_none() && matches!(verdict, Verdict::HandlerPanicked(_));
-        for (event, problem) in stuck.into_iter().chain(failing) {
+        for (event, fault) in stuck.into_iter().chain(failing) {
             match states.last().filter(|_| panics) {
-                Some(before) => self.panic(before, event, problem),
-                None => self.fail(event, problem),
+                Some(before) => self.panic(before, event, fault),
+                None => self.fail(event, fault),
             }
         }
     }
@@ -306,22 +306,22 @@ impl<'a> Recorder<'a> {
     }
 
     /// Records an event whose handler failed.
-    pub fn fail(&mut self, event: &Event, problem: String) {
+    pub fn fail(&mut self, event: &Event, fault: Fault) {
         self.timeline.iter_mut().for_each(Timeline::skip);
         let event = self.happening(event);
         self.sites.push(Sites::default());
-        self.file.steps.push(Step { fault: Some(problem), ..Step::of(event) });
+        self.file.steps.push(Step { fault: Some(fault), ..Step::of(event) });
     }
 
     /// Records an event whose handler panics, with what it printed and where it got to.
-    pub fn panic(&mut self, before: &State, event: &Event, problem: String) {
+    pub fn panic(&mut self, before: &State, event: &Event, fault: Fault) {
         let Some(i) = before.addresses().iter().position(|address| *address == event.node()) else { return };
         let observed::Observed { log, sites, .. } =
             observed::observe(before.local(i), event, self.owns_process());
         self.timeline.iter_mut().for_each(|timeline| timeline.step(event, before.local(i), None));
         let event = self.happening(event);
         self.sites.push(sites);
-        self.file.steps.push(Step { fault: Some(problem), log, ..Step::of(event) });
+        self.file.steps.push(Step { fault: Some(fault), log, ..Step::of(event) });
     }
 
     /// Returns the outcome of every predicate for a state, and for the step that leads there.
@@ -434,12 +434,14 @@ fn replay<'a>(
     start: &State,
     events: &'a [Event],
     delivery: &Delivery,
-) -> (Vec<State>, Option<(&'a Event, String)>) {
+) -> (Vec<State>, Option<(&'a Event, Fault)>) {
     let mut states = vec![start.clone()];
     for (i, event) in events.iter().enumerate() {
         match states[i].step(event, delivery) {
             Ok(state) => states.push(state),
-            Err(error) => return (states, Some((event, format!("cannot be replayed: {error}")))),
+            Err(error) => {
+                return (states, Some((event, Fault::other(format!("cannot be replayed: {error}")))));
+            }
         }
     }
     (states, None)
@@ -479,18 +481,18 @@ pub(crate) fn blame(outcome: &Outcome) -> Vec<BlamedField> {
 }
 
 /// Returns the fault of a handler after a short description, if the verdict is about a handler.
-pub fn fault(verdict: &Verdict) -> Option<(&'static str, &HandlerFault)> {
+pub fn fault(verdict: &Verdict) -> Option<&HandlerFault> {
     match verdict {
-        Verdict::HandlerPanicked(fault) => Some(("panics", fault)),
-        Verdict::HandlerHung(fault) => Some(("does not return", fault)),
-        Verdict::HandlerDied(fault) => Some(("ends the process", fault)),
-        Verdict::Nondeterministic(fault) => Some(("is not deterministic", fault)),
+        Verdict::HandlerPanicked(fault)
+        | Verdict::HandlerHung(fault)
+        | Verdict::HandlerDied(fault)
+        | Verdict::Nondeterministic(fault) => Some(fault),
         _ => None,
     }
 }
 
 fn finding(verdict: &Verdict) -> Finding {
-    let kind = verdict.word().to_owned();
+    let kind = verdict.kind();
     let round = if let Verdict::Livelock { round, .. } = verdict { *round } else { 0 };
     let (name, reason, blame) = match verdict {
         Verdict::GoalFound { goal } => (goal.clone(), String::new(), Vec::new()),
@@ -508,7 +510,7 @@ fn finding(verdict: &Verdict) -> Finding {
         | Verdict::PredicateDied { predicate, problem } => (predicate.clone(), problem.clone(), Vec::new()),
         Verdict::Refused { reason } => (reason.clone(), String::new(), Vec::new()),
         other => match fault(other) {
-            Some((_, fault)) => (
+            Some(fault) => (
                 format!("{} of {} ({})", fault.handler, fault.node, fault.node_type),
                 fault.problem.clone(),
                 Vec::new(),

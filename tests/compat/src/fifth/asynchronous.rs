@@ -98,6 +98,6 @@ fn assert_replays(release: &str) {
     let job = Job::of_events(&file, 0..file.steps.len());
     let reply = replayer::perform(&ground, &job, &CancelToken::default());
 
-    let Ok(Reply::Ran { trace, stuck: None }) = reply else { panic!("{reply:?}") };
+    let Ok(Reply::Ran { trace, stuck: None, .. }) = reply else { panic!("{reply:?}") };
     assert_eq!(effects(&trace), effects(&file));
 }

@@ -71,7 +71,8 @@ fn replay() -> Fallible {
             start: State::initial(&system(2, is_careful))?,
             origin: file.origin.clone(),
         };
-        let Reply::Ran { trace, stuck: None } = replayer::perform(&ground, &job, &CancelToken::default())?
+        let Reply::Ran { trace, stuck: None, .. } =
+            replayer::perform(&ground, &job, &CancelToken::default())?
         else {
             panic!("the events did not happen again")
         };

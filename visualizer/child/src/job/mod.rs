@@ -81,7 +81,8 @@ impl Job {
     pub fn of(lab: &dyn Lab, lab_options: LabOptions, setup: Setup) -> Self {
         let mut job = Self { lab: lab.name(), lab_options, ..Self::new(setup) };
         job.query.strict = lab.is_strict();
-        job.query.has_shared_properties = lab.has_titles();
+        job.query.has_shared_properties = lab.is_of_course();
+        job.query.renamer = lab.renamer();
         job
     }
 

@@ -111,10 +111,7 @@ impl Job {
                 None => (self, &query),
             };
 
-            let mut trace = query.record(results, job.origin());
-            if let (Some(file), Some(path)) = (&mut trace, &results.trace) {
-                replayer::explain(file, path, &job.setup.rules, supervision);
-            }
+            let trace = replayer::record(query, results, job.origin(), &job.setup.rules, |_| {});
             findings.push(Finding { job: job.clone(), strategy: query.strategy, trace });
         }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use framework::testing::Links;
 use search::{Budget, Conclusion, Obligation, ObligationKind as Kind, Omission, Report, Status, Verdict};
 use trace::numbers::{counted, seconds};
-use trace::titles::Names;
 
 use super::Job;
 
@@ -17,11 +16,6 @@ const SAMPLED: &str = "no bug found in a random sample of the executions (not a 
 
 /// The words for [`Omission::IdleClients`].
 pub(super) const PAUSES: &str = "pauses between commands";
-
-/// Returns whether the user can let clients pause. The labs of the course have no option for that.
-pub(super) fn can_choose_pace(names: Names) -> bool {
-    names != Names::Titled
-}
 
 /// Returns whether a search had a property about the executions that never stop.
 pub(super) fn has_liveness(report: &Report) -> bool {
@@ -50,11 +44,10 @@ pub(super) struct Scope<'a> {
     job: &'a Job,
     report: &'a Report,
     extent: Extent,
-    names: Names,
 }
 
 impl<'a> Scope<'a> {
-    pub(super) fn new(job: &'a Job, report: &'a Report, names: Names) -> Self {
+    pub(super) fn new(job: &'a Job, report: &'a Report) -> Self {
         let status = |is_lazy: bool| {
             let is_it = |it: &&Obligation| it.kind == Kind::Handlers && it.lazy_clients == is_lazy;
             report.obligations.iter().find(is_it).map(|it| &it.status)
@@ -67,7 +60,7 @@ impl<'a> Scope<'a> {
             (Some(Status::Sampled), _) => Extent::Sample,
             _ => Extent::Unknown,
         };
-        Self { job, report, extent, names }
+        Self { job, report, extent }
     }
 
     /// Returns the first line, such as `inconclusive: no violation in any execution of up to 9 events`.
@@ -272,7 +265,7 @@ impl<'a> Scope<'a> {
                     None => others.push(omission),
                 },
                 Omission::IdleClients
-                    if self.extent != Extent::AllWithoutPauses && can_choose_pace(self.names) =>
+                    if self.extent != Extent::AllWithoutPauses && self.job.can_choose_pace() =>
                 {
                     unchecked.push(PAUSES.to_owned());
                 }

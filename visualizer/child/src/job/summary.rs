@@ -3,10 +3,9 @@
 use framework::testing::Tracked;
 use search::{Conclusion, FinishAnswer, ObligationKind, Omission, Query, Reduction, Report, Syntax, Verdict};
 use trace::numbers::{counted, seconds};
-use trace::text::{one_line, wrapped};
-use trace::titles::Names;
+use trace::text::{in_words, one_line, wrapped};
 
-use super::scope::{PAUSES, Scope, can_choose_pace, has_liveness, listed_briefly};
+use super::scope::{PAUSES, Scope, has_liveness, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -30,23 +29,16 @@ pub struct Summary {
     traps: Vec<String>,
     is_verbose: bool,
     is_proof: bool,
-    /// The way in which the report shows names.
-    pub names: Names,
-}
-
-impl Answer {
-    /// Makes its traces show names in this way.
-    pub fn record_names(&mut self, names: Names) {
-        let found = self.findings.iter_mut().filter_map(|finding| finding.trace.as_mut());
-        for trace in found.chain(&mut self.missed) {
-            names.record(trace);
-        }
-    }
 }
 
 impl Job {
+    /// Returns whether the user can let clients pause. The labs of the course have no option for that.
+    pub(super) fn can_choose_pace(&self) -> bool {
+        !self.query.has_shared_properties
+    }
+
     /// Summarizes an answer. The next steps are those for the query `advised`.
-    pub fn summary(&self, answer: &Answer, advised: &Query, syntax: Syntax, names: Names) -> Summary {
+    pub fn summary(&self, answer: &Answer, advised: &Query, syntax: Syntax) -> Summary {
         let report = &answer.report;
         let mut summary = Summary {
             verdict: report.headline(),
@@ -57,13 +49,12 @@ impl Job {
             traps: Vec::new(),
             is_verbose: self.is_verbose,
             is_proof: report.conclusion == Conclusion::Passed && report.results.verdict == Verdict::Exhausted,
-            names,
         };
 
         let has_found_nothing = matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided)
             && !matches!(report.results.verdict, Verdict::GoalFound { .. });
         if has_found_nothing {
-            let scope = Scope::new(self, report, names);
+            let scope = Scope::new(self, report);
             summary.verdict = scope.verdict();
             summary.scope = scope.lines();
             summary.notes.extend(self.switches.note_on_lone_nodes(&self.nodes()));
@@ -76,7 +67,7 @@ impl Job {
         } else {
             summary.notes = self.of_finding(answer).assumptions();
             summary.notes.extend_from_slice(&report.notes);
-            summary.scope.extend(beyond_missed_goal(report, names));
+            summary.scope.extend(beyond_missed_goal(report, self));
         }
 
         summary.notes.extend(note_on_implied_crash(report, syntax));
@@ -183,14 +174,14 @@ fn note_on_implied_crash(report: &Report, syntax: Syntax) -> Option<String> {
 }
 
 /// Returns the bounds beyond which a missed goal may lie, apart from those that the verdict names.
-fn beyond_missed_goal(report: &Report, names: Names) -> Option<String> {
+fn beyond_missed_goal(report: &Report, job: &Job) -> Option<String> {
     if !matches!(report.conclusion, Conclusion::GoalNotFound | Conclusion::Trapped) {
         return None;
     }
 
     let mut bounds =
         Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
-    if report.omissions.contains(&Omission::IdleClients) && can_choose_pace(names) {
+    if report.omissions.contains(&Omission::IdleClients) && job.can_choose_pace() {
         bounds.push(PAUSES.to_owned());
     }
     (!bounds.is_empty()).then(|| format!("not checked: {}", bounds.join("; ")))
@@ -234,7 +225,7 @@ impl Summary {
 
     /// Returns all lines. The verdict stays in one piece, and the other sentences are wrapped at `width` columns.
     pub fn lines(&self, report: &Report, width: usize) -> Vec<String> {
-        [vec![one_line(&self.names.show(&self.verdict))], self.lines_after_verdict(report, width)].concat()
+        [vec![one_line(&in_words(&self.verdict))], self.lines_after_verdict(report, width)].concat()
     }
 
     /// Returns the lines after the verdict. In a verbose job, they end with all facts of the report.
@@ -244,14 +235,14 @@ impl Summary {
             lines.push(format!("{} {step}", if number == 0 { "next:" } else { "or:" }));
         }
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
-        let mut lines = Vec::from_iter(lines.iter().flat_map(|line| wrap(&self.names.show(line), width)));
+        let mut lines = Vec::from_iter(lines.iter().flat_map(|line| wrap(&in_words(line), width)));
 
         // These may contain commands and events, which must stay in one piece.
-        lines.extend(self.notes.iter().map(|note| self.names.show(&format!("note: {note}"))));
-        lines.extend(self.traps.iter().map(|line| self.names.show(line)));
+        lines.extend(self.notes.iter().map(|note| in_words(&format!("note: {note}"))));
+        lines.extend(self.traps.iter().map(|line| in_words(line)));
         if self.is_verbose {
             lines.push("details:".to_owned());
-            lines.extend(report.facts().iter().map(|fact| format!("{INDENT}{}", self.names.show(fact))));
+            lines.extend(report.facts().iter().map(|fact| format!("{INDENT}{}", in_words(fact))));
         }
         lines
     }

@@ -16,10 +16,9 @@ use search::record::{Asked, Recorder};
 use shell::{Console, ExitCode, Workspace};
 use supervisor::Supervision;
 use trace::TraceFile;
-use trace::file::{self, BlamedField, Options, Origin};
+use trace::file::{self, BlamedField, Options, Origin, VerdictKind};
 use trace::numbers::{counted, grouped, rough, seconds};
 use trace::text::{self, Layout};
-use trace::titles::Names;
 
 use super::Problem;
 use crate::options::valued;
@@ -122,7 +121,6 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
         options: options(header.options),
     };
     let mut trace = trace(finding, &scenario, origin);
-    Names::of_lab(lab).record(&mut trace);
     // The rules need the whole past, and this trace has only the last events.
     trace::code::complete(&mut trace, &Workspace::of_project(&console.here).root);
     let path = request.trace.map(|path| console.here.join(path)).or_else(|| {
@@ -223,18 +221,18 @@ fn verdict(problem: &Found) -> file::Finding {
         Found::Violated { invariant, outcome } | Found::CrashViolates { invariant, outcome } => {
             let blame = outcome.blame().iter();
             let blame = blame.map(|b| BlamedField { node: b.node.to_string(), field: b.field.clone() });
-            ("violated", invariant.clone(), outcome.reason().to_owned(), blame.collect())
+            (VerdictKind::Violated, invariant.clone(), outcome.reason().to_owned(), blame.collect())
         }
         Found::Panicked(fault) => {
             let name = format!("{} of {} ({})", fault.handler, fault.node, fault.node_type);
-            ("handler-panicked", name, fault.problem.clone(), Vec::new())
+            (VerdictKind::HandlerPanicked, name, fault.problem.clone(), Vec::new())
         }
         Found::PredicatePanicked { name, panic } => {
-            ("predicate-panicked", name.clone(), panic.clone(), Vec::new())
+            (VerdictKind::PredicatePanicked, name.clone(), panic.clone(), Vec::new())
         }
-        Found::NotAPath { why, .. } => ("violated", PATH.to_owned(), why.clone(), Vec::new()),
+        Found::NotAPath { why, .. } => (VerdictKind::Violated, PATH.to_owned(), why.clone(), Vec::new()),
     };
-    file::Finding { kind: kind.to_owned(), name, reason, blame, round: 0 }
+    file::Finding { kind, name, reason, blame, round: 0 }
 }
 
 /// The last events as a trace that the lab's code can continue.
@@ -263,7 +261,7 @@ fn trace(finding: Finding, scenario: &Scenario, origin: Origin) -> TraceFile {
                 state = next;
             }
             Err(error) => {
-                recorder.fail(event, error.to_string());
+                recorder.fail(event, file::Fault::other(error.to_string()));
                 break;
             }
         }
@@ -365,7 +363,7 @@ mod tests {
             let job = Job { setup, way: way.clone(), from: 0, dropped: Vec::new(), ask };
             crate::perform(&Register, &job, &CancelToken::default(), Supervision::none()).unwrap()
         };
-        let Reply::Ran { trace, stuck } = ask(Ask::Run) else { panic!("it runs") };
+        let Reply::Ran { trace, stuck, .. } = ask(Ask::Run) else { panic!("it runs") };
         assert_eq!(stuck, None);
         let after = |file: &TraceFile| {
             file.steps.iter().map(|step| step.after.clone().unwrap().up).collect::<Vec<_>>()

@@ -9,7 +9,6 @@ use framework::testing::{Lab, Predicate, View};
 use search::{Report, Results, Settings, Start, State, Strategy, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
-use trace::titles::Names;
 
 use super::auto::Systems;
 use super::output::Output;
@@ -77,7 +76,7 @@ impl Prepared {
         found: &mut Vec<Found>,
     ) -> ExitCode {
         let Self { request, job } = self;
-        let mut answer = match job.run(&Searched(failure), &Systems { lab, request, job }, false) {
+        let answer = match job.run(&Searched(failure), &Systems { lab, request, job }, false) {
             Ok(answer) => answer,
             Err(error) => {
                 console.error(error);
@@ -85,9 +84,7 @@ impl Prepared {
             }
         };
 
-        let names = Names::of_lab(lab);
-        answer.record_names(names);
-        let summary = job.summary(&answer, &answer.query, Syntax::Flags, names).without_scope();
+        let summary = job.summary(&answer, &answer.query, Syntax::Flags).without_scope();
 
         let _noted = job.query.settings.supervision.note_text(Activity::Report, "the report");
         let output = Output { request, job, answer: &answer, summary: &summary, saves: false };
@@ -95,7 +92,7 @@ impl Prepared {
 
         let trace = answer.findings.first().and_then(|finding| finding.trace.clone());
         if let Some(trace) = trace.filter(|_| request.json) {
-            let saved = output.path(&trace.verdict.kind, console).map(|path| console.relative(&path));
+            let saved = output.path(trace.verdict.kind.word(), console).map(|path| console.relative(&path));
             found.push(Found { report: Vec::new(), trace, saved });
         }
         code

@@ -9,7 +9,7 @@ use search::{Results, Verdict};
 use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::counted;
-use trace::text::{self, Layout, one_line};
+use trace::text::{self, Layout, in_words, one_line};
 use trace::{TraceFile, TraceFileError};
 
 use crate::ending::{conclusion_code, exit_code};
@@ -100,7 +100,7 @@ impl<'a> Output<'a> {
         for (number, failure) in (1..).zip(&failures) {
             let trace = findings[number - 1].trace.clone();
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
-            let verdict = self.summary.names.show(&failure.verdict.to_string());
+            let verdict = in_words(&failure.verdict.to_string());
             lines.push(one_line(&format!("failure {number} of {}: {verdict}", failures.len())));
             if let Some(trace) = trace.filter(|_| !self.request.json) {
                 lines.extend(events(&trace, console.width));
@@ -149,7 +149,7 @@ impl<'a> Output<'a> {
     fn missed_lines(&self, way: Option<&TraceFile>, width: usize) -> Vec<String> {
         let Some(missed) = &self.answer.report.missed else { return Vec::new() };
         let mut lines = vec![String::new()];
-        lines.extend(missed.lines().iter().map(|line| self.summary.names.show(line)));
+        lines.extend(missed.lines().iter().map(|line| in_words(line)));
         if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
             let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
             lines.push(format!("The path to {end}:"));
@@ -172,7 +172,7 @@ impl<'a> Output<'a> {
     fn save(&self, trace: &TraceFile, console: &Console<'_>) -> Result<Option<String>, TraceFileError> {
         let is_goal = matches!(self.answer.report.results.verdict, Verdict::GoalFound { .. });
         let is_wanted = !is_goal || self.request.trace.is_some();
-        let Some(path) = self.path(&trace.verdict.kind, console).filter(|_| is_wanted) else {
+        let Some(path) = self.path(trace.verdict.kind.word(), console).filter(|_| is_wanted) else {
             return Ok(None);
         };
         if self.saves {

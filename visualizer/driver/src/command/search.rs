@@ -7,7 +7,6 @@ use search::{Conclusion, Disk, DiskError, QueryError, Syntax};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 use trace::TraceFile;
-use trace::titles::Names;
 
 use super::auto::Systems;
 use super::output::Output;
@@ -61,9 +60,7 @@ pub(super) fn run(
     let mut advised = answer.query.clone();
     advised.accept_bound |= is_repeated;
     advised.peers = placeholder_peers(request);
-    let names = Names::of_lab(lab);
-    answer.record_names(names);
-    let mut summary = job.summary(&answer, &advised, Syntax::Flags, names);
+    let mut summary = job.summary(&answer, &advised, Syntax::Flags);
 
     // The JSON and the details have all notes.
     let mut notes = job.of_finding(&answer).assumptions();

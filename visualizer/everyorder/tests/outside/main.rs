@@ -4,8 +4,6 @@
 mod agreement;
 mod checks;
 mod commands;
-mod names;
-mod namesake;
 #[path = "../../template/protocol.rs"]
 mod protocol;
 mod register;

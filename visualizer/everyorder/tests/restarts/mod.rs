@@ -61,7 +61,7 @@ fn each_prefix_replays_as_it_was_recorded() {
     while !file.steps.is_empty() {
         let job = Job::of_events(&file, 0..file.steps.len());
         let reply = replayer::perform(&ground, &job, &CancelToken::default());
-        let Ok(Reply::Ran { trace, stuck: None }) = reply else { panic!("{reply:?}") };
+        let Ok(Reply::Ran { trace, stuck: None, .. }) = reply else { panic!("{reply:?}") };
         assert_eq!(views(&trace), views(&file));
         file.steps.pop();
     }

@@ -309,7 +309,7 @@ mod cache {
                 origin: Origin::default(),
             };
             let job = Job::of_events(&file, 0..file.steps.len());
-            let Ok(Reply::Ran { trace, stuck: None }) =
+            let Ok(Reply::Ran { trace, stuck: None, .. }) =
                 replayer::perform(&ground, &job, &CancelToken::default())
             else {
                 panic!("a trace of {saved:?} clients does not replay with {now:?} ones");

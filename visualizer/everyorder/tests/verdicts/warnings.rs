@@ -155,3 +155,13 @@ fn a_trap_does_not_call_its_goal_possible() {
     assert!(report.contains("goal lost: `at least 2` is unreachable"), "{report}");
     assert!(!report.contains("still possible"), "{report}");
 }
+
+#[test]
+fn a_combined_predicate_is_shown_in_words_and_can_be_named_so() {
+    let both = Predicate::holds("up", |_| true).and(&Predicate::holds("calm", |_| true).not());
+    let check = Check::new(copies(1).invariant(both));
+
+    assert!(check.clone().run().to_string().contains("expected: up, and it is false that calm;"));
+    check.clone().assert_violates("up, and it is false that calm");
+    check.assert_violates("(up ∧ ¬(calm))");
+}

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use trace::Model;
+use trace::file::VerdictKind;
 use trace::model::line::harmless;
 use trace::model::spacetime::lost_text;
 use trace::text::{Explanation, fit};
@@ -50,7 +51,7 @@ pub(super) fn of(model: &Model) -> Lecture {
         Some((step, _)) if *step == shown_at => model.verdict_title(""),
         _ => crate::export::verdict_text(model),
     };
-    let verdict = (file.verdict.kind != trace::file::EXPLORED).then_some((shown_at, text));
+    let verdict = (file.verdict.kind != VerdictKind::Explored).then_some((shown_at, text));
     let findings =
         wrong.into_iter().chain(verdict).map(|(step, text)| (step, harmless(&fit(&text, FINDING_MAX))));
     Lecture {

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Stall;
-use crate::file::{Happening, MessageId, Timer};
+use crate::file::{Happening, MessageId, Timer, VerdictKind};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -47,7 +47,10 @@ impl Model {
     /// The waiting client that a verdict about progress blames, and the step that invoked its command; 0 if that was earlier.
     fn wait(&self) -> Option<(usize, usize)> {
         let verdict = &self.file().verdict;
-        if !matches!(verdict.kind.as_str(), "time-up" | "waited" | "livelock" | "stuck") {
+        if !matches!(
+            verdict.kind,
+            VerdictKind::TimeUp | VerdictKind::Waited | VerdictKind::Livelock | VerdictKind::Stuck
+        ) {
             return None;
         }
         let mut blamed = verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
@@ -285,7 +288,7 @@ mod tests {
             let after = file.start.nodes[file.node(file.node_of(&event)).unwrap()].clone();
             file.steps.push(Step { sent: sent.to_vec(), after: Some(after), ..Step::of(event) });
         }
-        (file.search.strategy, file.verdict.kind) = ("run".to_owned(), "time-up".to_owned());
+        (file.search.strategy, file.verdict.kind) = ("run".to_owned(), VerdictKind::TimeUp);
         file.verdict.blame = vec![BlamedField { node: "c".to_owned(), field: "results".to_owned() }];
         file
     }
@@ -322,7 +325,7 @@ mod tests {
     #[test]
     fn a_client_with_a_wrong_result_does_not_wait_for_its_next_one() {
         let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[FORWARD])]);
-        file.verdict.kind = "violated".to_owned();
+        file.verdict.kind = VerdictKind::Violated;
         assert!(!matches!(Model::new(file).culprit(), Some(Culprit::Stalled(_))));
     }
 
@@ -338,7 +341,7 @@ mod tests {
     fn a_search_does_not_tell_a_lost_message_from_an_ignored_one() {
         let mut file = run(&[(None, &[REQUEST, POLL]), (Some(POLL), &[NEWS]), (None, &[REQUEST])]);
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
-            ("bfs".to_owned(), "stuck".to_owned(), 0);
+            ("bfs".to_owned(), VerdictKind::Stuck, 0);
         file.set_test(Some(crate::file::TestOrigin::default()));
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
         assert!(said.contains("in event 3, is lost or has no effect: Request"), "{said}");

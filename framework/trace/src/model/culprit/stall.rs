@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::Stall;
-use crate::file::{Happening, Message, MessageId};
+use crate::file::{Happening, Message, MessageId, VerdictKind};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -35,13 +35,13 @@ impl Model {
         if let Some(whole) = self.with_earlier_steps() {
             return whole.stalls();
         }
-        if self.is_surveyed() || self.layers().is_some() && file.verdict.kind == "livelock" {
+        if self.is_surveyed() || self.layers().is_some() && file.verdict.kind == VerdictKind::Livelock {
             return Vec::new();
         }
-        let round = match (file.verdict.round, file.verdict.kind.as_str()) {
+        let round = match (file.verdict.round, file.verdict.kind) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
-            (0, "livelock") => (self.len() - self.stage_start()).div_ceil(2),
-            (0, "time-up" | "waited")
+            (0, VerdictKind::Livelock) => (self.len() - self.stage_start()).div_ceil(2),
+            (0, VerdictKind::TimeUp | VerdictKind::Waited)
                 if (0..self.nodes()).any(|node| !self.state(node, self.len()).timers.is_empty()) =>
             {
                 self.len().div_ceil(2)
@@ -52,7 +52,8 @@ impl Model {
         let steps = if round == 0 { 1..=self.len() } else { cycle.clone() };
         let active: BTreeSet<usize> = steps.filter_map(|step| self.acting(step)).collect();
         // The path to a missed goal stops early, so its messages may still arrive.
-        let stops_early = file.verdict.is_absence() && !file.is_of_run() || file.verdict.kind == "goal-lost";
+        let stops_early =
+            file.verdict.is_absence() && !file.is_of_run() || file.verdict.kind == VerdictKind::GoalLost;
         let chain = self.command_chain().filter(|_| !stops_early);
         let is_cut =
             |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
@@ -72,7 +73,7 @@ impl Model {
             let message = self.message(stall.message);
             is_active(&message.from)
                 && is_active(&message.to)
-                && (file.verdict.kind == "stuck" || !is_cut(message))
+                && (file.verdict.kind == VerdictKind::Stuck || !is_cut(message))
                 && !self.is_stale(stall.message)
                 && !self.is_embedded_message(stall.message)
                 && !self.is_of_won_election(stall)
@@ -103,8 +104,10 @@ impl Model {
         let kind = |stall: &Stall| &self.message(stall.message).kind;
         let value = |stall: &Stall| self.message(stall.message).value;
         // A run may wait for a node that is cut off, whereas a livelock has to progress without it.
-        let counts =
-            |id| !self.is_stale(id) && (file.verdict.kind != "livelock" || is_active(&self.message(id).to));
+        let counts = |id| {
+            !self.is_stale(id)
+                && (file.verdict.kind != VerdictKind::Livelock || is_active(&self.message(id).to))
+        };
         let end =
             chain.and_then(|chain| self.dead_end(&chain, |id| counts(id) && !self.is_embedded_message(id)));
         if let Some(end) = end.filter(|end| lost.iter().all(|lost| value(lost) != value(end))) {
@@ -322,7 +325,7 @@ mod tests {
             let event = received.map_or_else(tick, |message| Happening::Deliver { message });
             file.steps.push(Step { sent: sent.to_vec(), after: Some(state.clone()), ..Step::of(event) });
         }
-        (file.verdict.kind, file.verdict.round) = ("livelock".to_owned(), 2);
+        (file.verdict.kind, file.verdict.round) = (VerdictKind::Livelock, 2);
         file
     }
 
@@ -383,7 +386,7 @@ mod tests {
     fn a_run_that_has_gone_quiet_names_what_it_lost_unless_it_was_cut() {
         let mut file = livelock(&[(None, &[0]), (Some(0), &[1]), (None, &[])]);
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
-            ("run".to_owned(), "time-up".to_owned(), 0);
+            ("run".to_owned(), VerdictKind::TimeUp, 0);
         assert_eq!(Model::new(file.clone()).suspect_events(), [2]);
         assert_eq!(stalls(file.clone()), [(1, None)]);
         let mut unheard = TraceFile { steps: file.steps[2..].to_vec(), ..file.clone() };
@@ -398,7 +401,7 @@ mod tests {
         let mut file = livelock(&[(None, &[3]), (None, &[0, 3]), (Some(0), &[1]), (Some(1), &[])]);
         file.verdict.round = 3;
         assert_eq!(stalls(file.clone()), []);
-        (file.verdict.kind, file.verdict.round) = ("goal-not-found".to_owned(), 0);
+        (file.verdict.kind, file.verdict.round) = (VerdictKind::GoalNotFound, 0);
         assert_eq!(stalls(file.clone()), []);
         file.steps[1].lost = vec![3];
         assert_eq!(stalls(file), [(3, None)]);
@@ -438,7 +441,7 @@ mod tests {
     fn remarks_say_that_a_message_was_dropped_or_that_its_receiver_is_down() {
         let said = |file: &TraceFile| Explanation::of(&Model::new(file.clone())).unwrap().remarks.join("\n");
         let mut file = livelock(&[(None, &[3]), (None, &[])]);
-        (file.verdict.kind, file.verdict.round) = ("goal-not-found".to_owned(), 0);
+        (file.verdict.kind, file.verdict.round) = (VerdictKind::GoalNotFound, 0);
         file.steps[0].lost = vec![3];
         assert_eq!(said(&file), "lost: what a sent b in event 1 was dropped: Once { term: 2 }");
         file.start.nodes[1].up = false;

@@ -72,12 +72,13 @@ fn it_fits_any_room_and_has_the_node_that_acts() {
 
 #[test]
 fn a_malformed_picture_counts_as_missing_and_a_short_one_is_filled() {
-    let (plain, mut file) = (Model::new(sample::violated()), sample::violated());
-    file.unknown.insert("picture".to_owned(), serde_json::json!({ "rows": 7 }));
+    let plain = Model::new(sample::violated());
+    let file = sample::with_field(plain.file(), "picture", serde_json::json!({ "rows": 7 }));
     assert_eq!(Model::new(file.clone()).picture(2, ROOM), plain.picture(2, ROOM));
     let rows = serde_json::json!([[{ "name": "a\u{1b}", "text": "b\n" }]]);
-    file.unknown.insert(
-        "picture".to_owned(),
+    let file = sample::with_field(
+        &file,
+        "picture",
         serde_json::json!({ "legend": "", "rows": rows, "start": [0, 9], "steps": [] }),
     );
     assert_eq!(text(&Model::new(file).picture_after(0, ROOM)), "at the start  a\\u{1b}\n  server1     b\\n");
@@ -107,8 +108,8 @@ fn at_any_width_no_text_is_cut_and_the_named_cell_is_shown() {
 fn a_replica_has_its_own_row_only_if_it_differs_from_its_group() {
     let table = |view: fn(u64) -> u64| {
         let leader = |node| if node == 3 { "yes" } else { "" };
-        let mut file = with_rows(|node| Row::new().text("view", view(node)).text("leader", leader(node)));
-        file.unknown.insert("layers".to_owned(), sample::layered().unknown["layers"].clone());
+        let file = with_rows(|node| Row::new().text("view", view(node)).text("leader", leader(node)));
+        let file = sample::with_field(&file, "layers", serde_json::json!(sample::layered().layers()));
         Vec::from_iter(text(&Model::new(file).picture_after(0, ROOM)).split_whitespace()).join(" ")
     };
     assert_eq!(table(|_| 7), "at the start view leader server1 7 clients 7 client2");

@@ -8,7 +8,6 @@ use std::fmt::Write;
 use std::path::Path;
 
 use format::Judgement;
-use portable::titles::with_titles;
 
 use crate::console::count;
 use crate::grade::compute::flags::Flag;
@@ -166,7 +165,7 @@ fn trace_links(folder: &str, record: &Record) -> String {
 /// Returns the harness's text for the student.
 fn said(record: &Record) -> String {
     if record.block.is_empty() {
-        return with_titles(record.message.as_deref().or(record.detector.as_deref()).unwrap_or_default());
+        return super::shown(record.message.as_deref().or(record.detector.as_deref()).unwrap_or_default());
     }
     // Times differ from run to run, and the page must not.
     let lines = record.block.iter().filter(|line| !line.contains("states/s"));

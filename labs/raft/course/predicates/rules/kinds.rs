@@ -43,9 +43,9 @@ pub(super) enum Layer {
 
 /// The properties that say when a server may change its term or its role.
 const OF_CAMPAIGNS: [&str; 3] = [
-    "a vote goes to a server that has reached its term",
-    "a new term is one's own election or another server's term",
-    "a message of an earlier term changes no term and no role",
+    "a vote in term T goes to a candidate that has reached term T",
+    "a term increases only by starting an election or by seeing a higher term",
+    "a stale message changes neither term nor role",
 ];
 
 impl Kind {
@@ -76,17 +76,17 @@ impl Kind {
 fn last_layer_of(property: &str) -> Option<Layer> {
     Some(match property {
         "terms never decrease"
-        | "one vote a term"
-        | "only entries of its own term are committed by a leader"
+        | "at most one vote per term"
+        | "a leader counts replicas only for entries of its current term"
         | "commit_index never decreases"
         | "last_applied never decreases"
         | "a message from the leader postpones the election" => Layer::Step,
         "term, vote and log are persisted" | "snapshots are persisted" => Layer::Disk,
         "election safety"
-        | "leaders were candidates"
+        | "only a candidate becomes leader"
         | "a leader has the votes of a majority"
         | "a minority elects no leader"
-        | "old votes elect no leader" => Layer::Election,
+        | "stale votes do not elect a leader" => Layer::Election,
         _ if OF_CAMPAIGNS.contains(&property) => Layer::Election,
         "log matching"
         | "leader append-only"
@@ -98,12 +98,12 @@ fn last_layer_of(property: &str) -> Option<Layer> {
         | "committed entries are in the logs of a majority"
         | "committed entries never change"
         | "state machine safety" => Layer::Commit,
-        "a store is what the applied entries make of it" | "stores agree" => Layer::Store,
+        "the store matches the applied log entries" | "stores agree" => Layer::Store,
         // The first is shown as "every client gets the right results".
-        "clients got the expected results"
+        "every client gets the right results"
         | "results are linearizable"
         | "appends to one key are linearizable"
-        | "finished writes are in the logs of a majority" => Layer::Reply,
+        | "acknowledged writes are stored on a majority" => Layer::Reply,
         _ => return None,
     })
 }
@@ -128,7 +128,10 @@ mod tests {
 
     #[test]
     fn a_leader_that_adopts_a_term_leads_it_without_an_election() {
-        assert_eq!(bearing(Kind::Safety(Layer::Election), "leaders were candidates"), Bearing::Likely);
+        assert_eq!(
+            bearing(Kind::Safety(Layer::Election), "only a candidate becomes leader"),
+            Bearing::Likely
+        );
     }
 
     #[test]

@@ -260,39 +260,52 @@ impl<N: Node + Inspect> Group<N> {
         let of_protocol = [
             (Safety(Election), steps(p::terms_never_decrease::<N>())),
             (Campaign, steps(p::pre_votes_keep_the_term::<N>())),
-            // Shown as "a term increases only by an election or a message with a higher term".
-            (Campaign, rule("a term has a cause", terms::term_has_cause)),
-            // Shown as "the vote is cleared when the term increases".
-            (Delay, rule("a vote belongs to a term", terms::vote_ends_with_term)),
+            (
+                Campaign,
+                rule(
+                    "a term increases only by an election or a message with a higher term",
+                    terms::term_has_cause,
+                ),
+            ),
+            (Delay, rule("the vote is cleared when the term increases", terms::vote_ends_with_term)),
             (Safety(Log), rule("later terms are adopted", terms::later_terms_win)),
             (Campaign, rule("the later term of a reply is adopted", terms::later_replies_win)),
             (Safety(Election), rule("a later term makes a follower", terms::later_terms_demote)),
             (Campaign, rule("a candidate follows the leader of its term", terms::candidates_give_way)),
             (Campaign, rule("stale leaders change nothing", terms::stale_leaders_are_ignored)),
-            // Shown as "votes go only to candidates in the voter's term".
-            (Safety(Election), rule("a vote is for a candidate of its term", elections::vote_is_of_term)),
+            (
+                Safety(Election),
+                rule("votes go only to candidates in the voter's term", elections::vote_is_of_term),
+            ),
             (Safety(Restriction), rule("election restriction", elections::vote_is_up_to_date)),
-            // Shown as "a server that has not voted grants its vote to an up-to-date candidate".
-            (Delay, rule("a free vote is given", elections::vote_is_given)),
+            (
+                Delay,
+                rule(
+                    "a server that has not voted grants its vote to an up-to-date candidate",
+                    elections::vote_is_given,
+                ),
+            ),
             (Safety(Election), steps(p::leaders_were_candidates(self))),
             (
                 Safety(Election),
                 rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves),
             ),
             (Campaign, rule("a pre-vote comes first", campaigns::pre_vote_comes_first)),
-            // Shown as "an election starts only after a timeout, a won pre-vote or a transfer".
-            (Campaign, rule("an election has a cause", campaigns::election_has_cause)),
-            // Shown as "the transfer target has caught up".
-            (Campaign, rule("a successor has the log", campaigns::successor_has_the_log)),
-            // Shown as "an election requires a majority of pre-votes".
-            (Campaign, rule("a pre-vote was won", campaigns::pre_vote_was_won)),
+            (
+                Campaign,
+                rule(
+                    "an election starts only after a timeout, a won pre-vote or a transfer",
+                    campaigns::election_has_cause,
+                ),
+            ),
+            (Campaign, rule("the transfer target has caught up", campaigns::successor_has_the_log)),
+            (Campaign, rule("an election requires a majority of pre-votes", campaigns::pre_vote_was_won)),
             (Delay, rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given)),
             (Delay, rule("a pre-vote request is answered", campaigns::pre_vote_is_answered)),
             (Delay, rule("a message from the leader postpones the election", campaigns::leader_postpones)),
             (Duty, rule("a replaced timer starts no election", campaigns::old_timers_are_ignored)),
             (Safety(Election), rule("only votes are counted", elections::counts_only_votes)),
-            // Shown as "a leader received a majority of votes".
-            (Safety(Election), rule("a leader was elected", elections::leader_was_elected)),
+            (Safety(Election), rule("a leader received a majority of votes", elections::leader_was_elected)),
             (Safety(Election), elections::votes_once::<N>()),
             (Safety(Disk), restarts::persists_before_sending(self).about("persist")),
             (
@@ -302,14 +315,18 @@ impl<N: Node + Inspect> Group<N> {
             ),
             (Safety(Disk), restarts::crash_loses_nothing(self).about("persist recover")),
             // The following rules trust the term of a snapshot.
-            // Shown as "a snapshot's metadata matches the entries that it replaces".
-            (Safety(Disk), rule("a snapshot describes its entries", snapshots::describes_its_entries)),
+            (
+                Safety(Disk),
+                rule(
+                    "a snapshot's metadata matches the entries that it replaces",
+                    snapshots::describes_its_entries,
+                ),
+            ),
             (Safety(Disk), rule("a snapshot's index fits its store", snapshots::index_fits_store)),
             (Safety(Disk), rule("a late snapshot undoes nothing", snapshots::late_snapshot_undoes_nothing)),
             (Safety(Log), rule("entries come from the leader", logs::entries_are_current)),
             (Safety(Log), rule("only conflicts are removed", logs::removes_only_conflicts).map(of("entry"))),
-            // Shown as "a follower's log matches the leader's".
-            (Safety(Log), rule("a log follows the leader's", logs::follows_leader)),
+            (Safety(Log), rule("a follower's log matches the leader's", logs::follows_leader)),
             (Safety(Disk), rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)),
             (Safety(Log), steps(p::leader_append_only::<N>())),
             (Safety(Log), steps(p::entries_are_made_by_leaders::<N>())),
@@ -317,15 +334,19 @@ impl<N: Node + Inspect> Group<N> {
             (Safety(Log), steps(p::committed_entries_never_change::<N>())),
             (Safety(Commit), steps(p::only_own_term_is_counted::<N>())),
             (Safety(Commit), rule("matchIndex was acknowledged", commits::match_index_is_known)),
-            // Shown as "only acknowledgments from the current term are counted".
-            (Safety(Commit), rule("acknowledgments are of the term", commits::counts_own_term)),
-            // Shown as "a follower acknowledges only entries that it has".
-            (Safety(Commit), rule("acknowledgments are true", commits::acknowledges_what_it_has)),
-            (Safety(Commit), rule("a commit has a majority", commits::commit_has_majority)),
-            // Shown as "a follower commits only what a leader has committed".
             (
                 Safety(Commit),
-                rule("followers commit what leaders did", commits::follower_commits).map(of("commit_index")),
+                rule("only acknowledgments from the current term are counted", commits::counts_own_term),
+            ),
+            (
+                Safety(Commit),
+                rule("a follower acknowledges only entries that it has", commits::acknowledges_what_it_has),
+            ),
+            (Safety(Commit), rule("a commit has a majority", commits::commit_has_majority)),
+            (
+                Safety(Commit),
+                rule("a follower commits only what a leader has committed", commits::follower_commits)
+                    .map(of("commit_index")),
             ),
             (
                 Safety(Disk),
@@ -338,47 +359,46 @@ impl<N: Node + Inspect> Group<N> {
             (Safety(Log), states(p::terms_grow_along_a_log::<N>())),
             (Safety(Store), rule("sessions are kept", snapshots::sessions_stay)),
             (Safety(Store), states(p::store_matches_log::<N>())),
-            // Shown as "the store matches the applied log entries".
-            (Safety(Store), rule("a store is the result of its entries", snapshots::store_matches_entries)),
+            (
+                Safety(Store),
+                rule("the store matches the applied log entries", snapshots::store_matches_entries),
+            ),
             (Safety(Store), states(p::stores_agree::<N>()).map(Breach::or_earlier)),
             (Safety(Commit), states(p::newest_configuration_is_used::<N>())),
             (Safety(Commit), rule("one change at a time", membership::one_change_at_a_time)),
             (Safety(Commit), states(p::configurations_are_well_formed(self))),
             (Safety(Commit), states(p::earlier_configurations_are_committed(self))),
-            // Shown as "changing the voters keeps the learners".
-            (Safety(Commit), rule("learners stay", membership::learners_stay)),
+            (Safety(Commit), rule("changing the voters keeps the learners", membership::learners_stay)),
             (Safety(Commit), steps(p::new_voters_have_caught_up(self))),
-            // Shown as "a removed leader steps down only after C_new commits".
-            (Campaign, rule("a leader leaves last", membership::leader_leaves_last)),
+            (
+                Campaign,
+                rule("a removed leader steps down only after C_new commits", membership::leader_leaves_last),
+            ),
             (Campaign, states(p::only_voters_campaign(self))),
-            // Shown as "a membership change is acknowledged only after it commits".
             (
                 Safety(Reply),
-                rule("administrators are answered when committed", membership::answers_are_committed),
+                rule(
+                    "a membership change is acknowledged only after it commits",
+                    membership::answers_are_committed,
+                ),
             ),
             (Safety(Reply), rule("a reply answers its request", clients::reply_is_fresh)),
             (Safety(Reply), rule("writes are answered when committed", clients::write_is_committed)),
             (Safety(Reply), rule("reads see earlier commits", clients::read_is_current)),
-            // Shown as "a stale leader gets a reply with the higher term".
-            (Delay, rule("stale leaders are told", terms::stale_leaders_are_told)),
+            (Delay, rule("a stale leader gets a reply with the higher term", terms::stale_leaders_are_told)),
             (Duty, rule("a request for a vote is handled", progress::vote_requests_are_handled)),
-            // Shown as "a candidate with a majority of votes becomes leader".
-            (Duty, rule("a majority elects", progress::majority_elects)),
-            // Shown as "a current-term entry on a majority is committed".
-            (Duty, rule("a majority commits", progress::majority_commits)),
+            (Duty, rule("a candidate with a majority of votes becomes leader", progress::majority_elects)),
+            (Duty, rule("a current-term entry on a majority is committed", progress::majority_commits)),
             (Duty, rule("commits are applied", progress::commits_are_applied)),
-            // Shown as "every voter keeps an election timer".
-            (Duty, rule("voters time out", progress::voters_time_out)),
+            (Duty, rule("every voter keeps an election timer", progress::voters_time_out)),
             (Duty, rule("a voter without a leader starts an election", progress::voters_stand)),
             (Duty, rule("leaders reach all members", progress::leaders_reach_members)),
             (Duty, rule("a follower acts on its leader's entries", catch_up::deliveries_take_effect)),
             (Duty, rule("followers get the leader's entries", catch_up::logs_are_repaired)),
             (Duty, rule("followers learn of commits", catch_up::commits_are_learned)),
-            // Shown as "a leader appends client commands".
-            (Duty, rule("leaders take commands", requests::leaders_take_commands)),
+            (Duty, rule("a leader appends client commands", requests::leaders_take_commands)),
             (Duty, rule("a leader answers retries", requests::retries_are_answered)),
-            // Shown as "a leader that loses its quorum steps down".
-            (Duty, rule("a leader without answers steps down", progress::lonely_leaders_step_down)),
+            (Duty, rule("a leader that loses its quorum steps down", progress::lonely_leaders_step_down)),
             (Duty, rule("changes are finished", progress::changes_are_finished)),
         ];
 
@@ -390,8 +410,8 @@ impl<N: Node + Inspect> Group<N> {
         rules.extend([
             Rule::of_verdict("term, vote and log are persisted").about("persist recover"),
             Rule::of_verdict("snapshots are persisted").about("persist recover"),
-            Rule::of_verdict("reads make no entries"),
-            Rule::of_verdict("who hears from a leader stays in its term"),
+            Rule::of_verdict("reads are not appended to the log"),
+            Rule::of_verdict("a server with a live leader ignores vote requests"),
         ]);
         rules
     }

@@ -178,14 +178,14 @@ fn searched() {
 
 fn violations() {
     for (design, options, property) in [
-        ("naive+VotesAgain", "--part 2", "one vote a term"),
-        ("quiet+CountsOldTerms", "--part 3", "only entries of its own term are committed by a leader"),
+        ("naive+VotesAgain", "--part 2", "at most one vote per term"),
+        ("quiet+CountsOldTerms", "--part 3", "a leader counts replicas only for entries of its current term"),
         ("naive+LosesVote", "--servers 2", "term, vote and log are persisted"),
         // Only a crash inside a handler shows it.
         (
             "quiet+SavesLate",
             "--part 4 --clients 0",
-            "a new term is one's own election or another server's term",
+            "a term increases only by starting an election or by seeing a higher term",
         ),
         // No search gets this deep.
         ("etcd-like+NeverGoesBack", "--part 8 --servers 3", "the newest configuration in the log is used"),

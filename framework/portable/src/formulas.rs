@@ -7,7 +7,7 @@ const NOT: char = '¬';
 const DEPTH_MAX: usize = 50;
 
 /// Returns a text with words for its formulas. Other parentheses stay.
-pub(super) fn in_words(text: &str) -> String {
+pub fn in_words(text: &str) -> String {
     if text.contains(['∧', '∨', NOT]) { nested(text, None, DEPTH_MAX) } else { text.to_owned() }
 }
 

@@ -1,6 +1,4 @@
-//! The released names that are hard to read, each with its title. `{}` stands for any text.
-//!
-//! A new property or stage gets a good name instead of a row.
+//! Each former name with the present one. `{}` stands for any text.
 
 /// Properties, goals and rules.
 pub const PROPERTIES: &[(&str, &str)] = &[
