@@ -213,7 +213,6 @@ impl Settings {
     }
 
     /// Returns these settings without goals and prunes, and with only the invariants, step invariants and monitors of one name.
-    #[doc(hidden)]
     #[must_use]
     pub fn only_invariant(&self, name: &str) -> Self {
         let mut only = Self { goals: Vec::new(), prunes: Vec::new(), ..self.clone() };

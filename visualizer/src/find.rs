@@ -61,17 +61,17 @@ impl Query {
     }
 
     /// The text of the query.
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.text
     }
 
     /// Whether the query is empty.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.terms.is_empty()
     }
 
     /// Whether a step matches.
-    pub fn fits(&self, model: &Model, step: usize) -> bool {
+    pub(crate) fn fits(&self, model: &Model, step: usize) -> bool {
         let facts = Facts::of(model, step);
         self.terms.iter().all(|term| term.fits(model, &facts))
     }

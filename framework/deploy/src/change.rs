@@ -129,7 +129,8 @@ impl Change {
     }
 
     /// Returns the new state; `None` if this is not a change of `old`, or needs a file.
-    pub fn apply(&self, old: &[u8]) -> Option<Vec<u8>> {
+    #[cfg(test)]
+    pub(crate) fn apply(&self, old: &[u8]) -> Option<Vec<u8>> {
         self.make(&Slices::of(old.to_vec()), &mut |_, _| None).map(|new| new.joined())
     }
 

@@ -15,7 +15,6 @@ use framework::testing::{AnyNode, LabOption, Payload};
 
 use crate::desk::Desk;
 use crate::plan::Plan;
-use crate::status::Status;
 use crate::transport::{
     self, Caller, Clients, Faults, Frame, Hello, Inbox, Letter, Mail, Order, Receiver, Responder, Router,
 };
@@ -214,19 +213,6 @@ impl Callers {
         let host = plan.nodes.get(&node).filter(|_| is_linked).ok_or(io::ErrorKind::HostUnreachable)?;
         match transport::ask(host, &self.hello, &[Frame::Gateway(question)])? {
             Frame::Gateway(answer) => Ok(answer),
-            _ => Err(io::ErrorKind::InvalidData.into()),
-        }
-    }
-
-    /// Asks a node for its state, and waits for the answer.
-    ///
-    /// # Errors
-    ///
-    /// When none arrives within a second.
-    pub fn status(&self, node: Address) -> io::Result<Status> {
-        let host = self.entrance.plan.nodes.get(&node).ok_or(io::ErrorKind::NotFound)?;
-        match transport::ask(host, &self.hello, &[Frame::Ask])? {
-            Frame::Report(status) => Ok(*status),
             _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }

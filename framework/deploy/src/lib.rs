@@ -120,7 +120,6 @@ pub use change::Change;
 pub use clients::{ClientError, Clients};
 pub use cluster::{Cluster, ClusterError, enter, enter_with};
 pub use credentials::{PeerCertificates, Tls, install_tls};
-#[doc(hidden)]
 pub use credentials::{Secret, nonce};
 pub use disk::DiskError;
 pub use exit::abort;

@@ -248,7 +248,6 @@ impl Plan {
     /// # Errors
     ///
     /// Also when the secret cannot be read.
-    #[doc(hidden)]
     pub fn require_credentials(
         folder: &Path,
         hosts: &[&str],

@@ -13,7 +13,6 @@ const CONTINUOUS: &str = if cfg!(target_os = "macos") {
 };
 
 /// Returns the environment in which the program `coverage` is that wrapper.
-#[doc(hidden)]
 pub fn wrapper_variables() -> [(&'static str, String); 2] {
     [("COVERAGE_MARK", MARK.to_owned()), ("COVERAGE_FLAGS", format!("-Cinstrument-coverage {CONTINUOUS}"))]
 }

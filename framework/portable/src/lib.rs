@@ -3,12 +3,9 @@
 //! the names of combined predicates into words.
 
 pub mod counters;
-#[doc(hidden)]
 pub mod formulas;
 pub mod os;
-#[doc(hidden)]
 pub mod output;
-#[doc(hidden)]
 use std::borrow::Cow;
 use std::path::Path;
 use std::{fs, io};

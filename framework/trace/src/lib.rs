@@ -28,6 +28,5 @@ pub mod model;
 pub mod question;
 pub mod sample;
 pub mod text;
-#[doc(hidden)]
 pub use model::Model;
 pub use tracefile::{TraceFile, TraceFileError, file, numbers, values};

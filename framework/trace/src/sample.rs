@@ -26,7 +26,8 @@ pub fn violated() -> TraceFile {
 }
 
 /// The trace of [`violated`], as if no predicate had been evaluated along it.
-pub fn unevaluated() -> TraceFile {
+#[cfg(test)]
+pub(crate) fn unevaluated() -> TraceFile {
     let mut file = violated();
     file.predicates.clear();
     file.start.truth.clear();
@@ -84,7 +85,6 @@ pub fn staged() -> TraceFile {
 }
 
 /// The trace of [`violated`], as if its clients were a group, and their retries an embedded protocol. Its first two steps are folded.
-#[doc(hidden)]
 pub fn layered() -> TraceFile {
     let groups = serde_json::json!({ "client1": "clients", "client2": "clients" });
     let layers = serde_json::json!({ "groups": groups, "embedded": ["Retry", "Write"], "applications": [] });

@@ -134,13 +134,8 @@ pub enum ValuesError {
 
 impl Values {
     /// The number of values.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.entries.len()
-    }
-
-    /// Whether the pool is empty.
-    pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
     }
 
     /// Adds a value unless it exists, and returns its number.
@@ -212,7 +207,7 @@ impl Values {
     /// # Errors
     ///
     /// The error names the first invalid value.
-    pub fn check(&self) -> Result<(), ValuesError> {
+    pub(crate) fn check(&self) -> Result<(), ValuesError> {
         let mut sizes: Vec<(u32, u64)> = Vec::with_capacity(self.entries.len());
         for (value, entry) in self.entries.iter().enumerate() {
             if self.ids.get(entry).is_none_or(|id| *id as usize != value) {

@@ -63,7 +63,6 @@ impl Choice {
 
     /// Returns the manifest for a handout. It is built on the stand-in, so that `cargo check` does not compile a student's lab 3 over the
     /// stores of a lab that they have not begun. A course that grades on the stand-in must see that a student chose it, so there it is not.
-    #[doc(hidden)]
     pub fn handed_out(&self) -> String {
         const TABLE: &str = "[package.metadata.lab]\n";
         let has_stand_in = self.labs().skip(1).any(|lab| lab == Self::IDEAL);
@@ -76,7 +75,6 @@ impl Choice {
     }
 
     /// Undoes [`handed_out`](Self::handed_out). Graders work with this text, which is a part of the hash of a submission.
-    #[doc(hidden)]
     pub fn as_graded(&self) -> String {
         let setting = self.manifest.split_inclusive('\n').find(|line| line.starts_with(GRADED_ON));
         match setting.and_then(|line| Some((line, split(line.split('"').nth(1)?)?))) {
@@ -86,7 +84,7 @@ impl Choice {
     }
 
     /// Returns the lab that a student's version of the manifest is built on, if it is among the alternatives.
-    pub fn stated_in(&self, manifest: &[u8]) -> Option<&str> {
+    pub(crate) fn stated_in(&self, manifest: &[u8]) -> Option<&str> {
         let manifest = portable::decode(manifest);
         let (stated, _) = split(library(&manifest)?.1)?;
         self.labs().find(|lab| lab.eq_ignore_ascii_case(stated))

@@ -198,7 +198,6 @@ impl Handout {
     }
 
     /// Returns whether an older handout had a file of the course in a lab's `src` that this one has in the lab's `course`.
-    #[doc(hidden)]
     pub fn has_moved(&self, path: &str) -> bool {
         let moved = path.replacen("/src/", "/course/", 1);
         moved != path && [other_layout(&moved), moved].iter().any(|it| self.course_files.contains_key(it))

@@ -35,10 +35,9 @@ pub use markup::escaped;
 pub use paths::{paths_below, remove_empty_folders};
 pub use results::{Header, Judgement, Kind, Line, Results, StageRecord, TestRecord, VERSION};
 pub use submission::{LastRun, SubmissionInfo};
-#[doc(hidden)]
 pub use technique::Technique;
 pub use update::{CHANGES, Update, UpdateError, sections};
-pub use vendor::{VENDORED, edits_of_vendored, is_vendored, vendor_serves, without_vendored};
+pub use vendor::{VENDORED, edits_of_vendored, without_vendored};
 
 /// Returns the `schema` of a JSON object if it is above `known`. Ask before parsing the rest, which a newer version may have changed.
 pub fn newer_schema(json: &str, known: u32) -> Option<u32> {

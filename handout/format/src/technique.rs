@@ -1,7 +1,6 @@
 //! The technique of a test, as its name tells it. Stored results and the headers of seeded bugs have only names.
 
 /// The way in which a test looks for failures, where its [`Kind`](crate::Kind) does not say enough.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Technique {
     /// A guided search of generated systems.

@@ -41,12 +41,12 @@ pub(crate) fn brought_along(handout: &Path) -> Option<(PathBuf, String)> {
 }
 
 /// Returns whether a copy has its dependencies in it.
-pub fn is_vendored(copy: &Path) -> bool {
+pub(crate) fn is_vendored(copy: &Path) -> bool {
     copy.join(FOLDER).is_dir()
 }
 
 /// Returns whether the folder `vendor` of a copy has everything that a lock file names.
-pub fn vendor_serves(copy: &Path, lock: &str) -> bool {
+pub(crate) fn vendor_serves(copy: &Path, lock: &str) -> bool {
     let word = |block: &str, key: &str| {
         let line = block.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(" = \""));
         line.map(|line| line.trim_end_matches('"').to_owned())

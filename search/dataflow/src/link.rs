@@ -39,13 +39,8 @@ impl Links {
     }
 
     /// Returns the number of processes.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.all.len()
-    }
-
-    /// Returns whether the list of processes is empty.
-    pub fn is_empty(&self) -> bool {
-        self.all.is_empty()
     }
 
     /// Returns whether the search is over in all processes.

@@ -27,7 +27,6 @@ const WINDOW: usize = 5_000;
 const RULES: &str = "the explaining rules";
 
 /// The question for the cause of a failure.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Inquiry<'a> {
     /// The rules of the lab.
@@ -43,7 +42,6 @@ pub struct Inquiry<'a> {
 }
 
 /// The breaches on a path, in the order in which they show.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Breaches(Vec<Suspect>);
 

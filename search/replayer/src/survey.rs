@@ -28,7 +28,6 @@ const OBSTACLES_MAX: usize = 4;
 const FIELD_MAX: usize = 100;
 
 /// The origin of a stall, with the number of events before its last part. Whatever holds throughout that part counts as lasting.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub enum Stall {
     /// A run, in which every timer has fired when it was due.
@@ -38,7 +37,6 @@ pub enum Stall {
 }
 
 /// The findings about a stall.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Survey {
     /// Those that a trace keeps.

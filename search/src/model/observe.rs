@@ -283,7 +283,7 @@ impl<'m> Follower<'m> {
     }
 
     /// Returns the name of the monitor.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.monitor.name()
     }
 
@@ -308,7 +308,7 @@ impl<'m> Follower<'m> {
     /// # Errors
     ///
     /// Returns the reason if the monitor cannot judge the step.
-    pub fn see_states(&mut self, before: &State, event: &Event, after: &State) -> Result<(), String> {
+    pub(crate) fn see_states(&mut self, before: &State, event: &Event, after: &State) -> Result<(), String> {
         let place = before.addresses().iter().position(|address| *address == event.node());
         let Some(i) = place else { return Ok(()) };
         self.see(event.node(), (before.local(i), event, after.local(i)))?;

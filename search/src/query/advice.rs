@@ -57,7 +57,6 @@ fn remedy(objection: &Omission, report: &Report) -> Option<String> {
 }
 
 /// The way in which a user writes options.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Syntax {
     /// `--max-depth 9`
@@ -112,7 +111,6 @@ const GROWTH: u64 = 10;
 
 impl Query {
     /// Returns what a user can do about a query that has no counterexample and does not pass, one line for each choice.
-    #[doc(hidden)]
     pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         match report.conclusion {
             Conclusion::Vacuous => Vec::from_iter(report.objections.iter().find_map(|it| remedy(it, report))),
@@ -139,7 +137,6 @@ impl Query {
     }
 
     /// Returns the ways past a limit that a query has reached, even if that was accepted.
-    #[doc(hidden)]
     pub fn ways_further(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         let may_resume = syntax == Syntax::Flags && self.disk.as_ref().is_some_and(Disk::has_progress);
         let budget = match report.results.verdict {

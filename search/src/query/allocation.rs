@@ -72,7 +72,7 @@ pub struct Allocation {
 
 impl Allocation {
     /// Returns a schedule for this many steps in all.
-    pub fn new(steps: u64) -> Self {
+    pub(crate) fn new(steps: u64) -> Self {
         Self {
             left: steps,
             levels: vec![(0, VecDeque::new()); SHARES.len()],
@@ -85,7 +85,8 @@ impl Allocation {
 
     /// Returns the next search, unless the budget is spent or every system is exhausted. Answer it with [`record`](Self::record)
     /// or [`skip`](Self::skip).
-    pub fn next_turn(&mut self) -> Option<Turn> {
+    #[cfg(test)]
+    pub(crate) fn next_turn(&mut self) -> Option<Turn> {
         self.next_within(self.left)
     }
 

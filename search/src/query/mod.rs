@@ -46,7 +46,7 @@ use crate::storage::disk::Disk;
 use crate::storage::peers::Peers;
 
 /// The budget of a query without another limit, in states. Walks count every step.
-pub const DEFAULT_STATES: u64 = 3_000_000;
+const DEFAULT_STATES: u64 = 3_000_000;
 
 /// The order in which states are visited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +80,6 @@ impl Strategy {
     }
 
     /// Returns the other names by which it can be chosen. Random walks are DSLabs' random depth-first search.
-    #[doc(hidden)]
     pub fn aliases(self) -> &'static [&'static str] {
         match self {
             Self::Bfs => &["breadth-first"],
@@ -167,7 +166,6 @@ pub struct Query {
     /// reorder messages, where code that relies on its links may end the process.
     pub no_weaker_links: bool,
     /// Called on the caller's thread whenever a search on weaker links is about to begin.
-    #[doc(hidden)]
     pub on_weaker_links: Option<fn()>,
     /// Whether [`Strategy::Auto`] continues after a plain breadth-first search without a limit of the user's, if that is undecided. Set it
     /// if the user has not chosen the strategy.
@@ -196,7 +194,6 @@ pub struct Query {
     /// every crash point.
     pub is_rigorous: bool,
     /// Whether its properties are those of a course, which gives the same to every system. So one may have nothing to decide.
-    #[doc(hidden)]
     pub has_shared_properties: bool,
     /// If it is rigorous and passes without crashes, the crash with which it searches again, among the nodes that have persisted.
     pub implied_crash: Option<ImpliedCrash>,
@@ -213,8 +210,7 @@ pub struct Query {
     /// Whether reaching a limit on depth, states, walks or time is a pass. Running out of memory never is, unless the walks of
     /// [`Strategy::Auto`] continue to another limit.
     pub accept_bound: bool,
-    /// Replaces [`DEFAULT_STATES`], so that a test of what happens at that limit is quick.
-    #[doc(hidden)]
+    /// Replaces the default budget of states, so that a test of what happens at that limit is quick.
     pub default_states: Option<u64>,
 
     /// The folder for checkpoints and spilled states.
@@ -224,10 +220,8 @@ pub struct Query {
     /// The processes that share the search. Each of them runs the same query.
     pub peers: Option<Arc<Peers>>,
     /// Receives a few words on the search that is running, for a callback that shows its progress.
-    #[doc(hidden)]
     pub running: Option<Arc<Mutex<String>>>,
     /// Sees the nodes of the states that this process checks.
-    #[doc(hidden)]
     pub tracker: Option<Arc<dyn Tracker>>,
 }
 

@@ -105,7 +105,7 @@ impl Omission {
     }
 
     /// Returns whether it makes the check weaker than asked, and so prevents a [strict](Query::strict) query from passing.
-    pub fn is_weakening(&self) -> bool {
+    pub(crate) fn is_weakening(&self) -> bool {
         matches!(self, Self::Unchecked(_) | Self::Dropped(_) | Self::Doubt(_))
     }
 
@@ -116,7 +116,6 @@ impl Omission {
     }
 
     /// Returns the parts of that line.
-    #[doc(hidden)]
     pub fn phrases<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Vec<String> {
         let mut parts = Vec::new();
         let mut omissions: Vec<&Self> = omissions.into_iter().collect();

@@ -86,10 +86,8 @@ pub struct Details {
     /// Whether the report is that of `auto`, which [has continued](Query::falls_back) a plain search.
     pub has_fallen_back: bool,
     /// Whether `auto` has continued this plain search, and has decided nothing more.
-    #[doc(hidden)]
     pub has_tried_auto: bool,
     /// The number of systems that `auto` has searched; 0 for another strategy.
-    #[doc(hidden)]
     pub systems: u64,
     /// The nodes among which it has tried [a crash that the query does not state](Query::implied_crash).
     pub implied_crash: Vec<Address>,
@@ -238,13 +236,11 @@ impl Report {
     }
 
     /// Returns the warnings about the options and the nodes, without those that a later stage of a test may refute.
-    #[doc(hidden)]
     pub fn warnings_on_setup(&self) -> Vec<String> {
         self.ledger.warnings.on_setup()
     }
 
     /// Returns whether its counts are those of a proof on weaker links than the system's.
-    #[doc(hidden)]
     pub fn is_weakened(&self) -> bool {
         self.results.verdict == Verdict::Exhausted
             && self.details.paces.first().is_some_and(|pace| pace.weakening.is_some())

@@ -129,13 +129,12 @@ impl Report {
     }
 
     /// Returns the lines on whether each goal is reachable from every state.
-    #[doc(hidden)]
     pub fn finish_lines(&self) -> Vec<String> {
         self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)).collect()
     }
 
     /// Returns the obligations of a query without a finding, one line for each scope, and then what a pass has left out.
-    pub fn established(&self) -> Vec<String> {
+    pub(crate) fn established(&self) -> Vec<String> {
         let is_pass = matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous);
         if !is_pass && self.conclusion != Conclusion::Undecided {
             // A larger budget might reach the goal, and so might lazy clients.

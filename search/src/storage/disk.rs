@@ -37,7 +37,6 @@ impl Disk {
     }
 
     /// Returns whether the folder has a search that has saved more than its settings.
-    #[doc(hidden)]
     pub fn has_progress(&self) -> bool {
         // Each such checkpoint adds a section to the file of states.
         let has_states = fs::metadata(self.folder.join(STATES)).is_ok_and(|file| file.len() > 0);

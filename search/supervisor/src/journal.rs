@@ -85,7 +85,7 @@ impl Journal {
     /// # Errors
     ///
     /// When the file cannot be created.
-    pub fn create(path: &Path) -> io::Result<Self> {
+    pub(crate) fn create(path: &Path) -> io::Result<Self> {
         Self::open(OpenOptions::new().read(true).write(true).create(true).truncate(true), path)
     }
 
@@ -94,7 +94,7 @@ impl Journal {
     /// # Errors
     ///
     /// When the file cannot be opened.
-    pub fn join(path: &Path) -> io::Result<Self> {
+    pub(crate) fn join(path: &Path) -> io::Result<Self> {
         Self::open(OpenOptions::new().read(true).write(true), path)
     }
 
@@ -169,7 +169,7 @@ impl Journal {
     }
 
     /// Returns the progress that was last noted, with the number of its note.
-    pub fn last_progress(&self) -> Option<(u64, Progress)> {
+    pub(crate) fn last_progress(&self) -> Option<(u64, Progress)> {
         let mut bytes = [0; 72];
         self.file.read_exact_at(&mut bytes, PROGRESS * SLOT as u64).ok()?;
         let number = |i: usize| word(&bytes, i * 8);
@@ -191,7 +191,7 @@ impl Journal {
     /// # Errors
     ///
     /// When the file cannot be read.
-    pub fn notes(&self) -> io::Result<Vec<Note>> {
+    pub(crate) fn notes(&self) -> io::Result<Vec<Note>> {
         let mut notes = Vec::new();
         let len = self.file.metadata()?.len();
         let mut at = (PROGRESS + 1) * SLOT as u64;

@@ -16,13 +16,11 @@ pub fn default_limit() -> u64 {
 }
 
 /// Returns the memory beyond which this process would abort, or slow the machine down.
-#[doc(hidden)]
 pub fn limit_of_process() -> u64 {
     limit_of_machine().min(memory::address_space().hard.unwrap_or(u64::MAX))
 }
 
 /// Returns three quarters of the memory that is available to all processes together.
-#[doc(hidden)]
 pub fn limit_of_machine() -> u64 {
     usage::machine_memory().map_or(UNKNOWN_MACHINE, |machine| machine.available) / 4 * 3
 }
@@ -34,7 +32,7 @@ pub fn resident() -> Option<u64> {
 
 /// Limits the address space of this process, or its memory in use where that is impossible. Past the limit, it ends as after a failed
 /// allocation; otherwise the machine would become slow and kill some process. Prints a warning if there can be no limit.
-pub fn limit_memory(bytes: u64) {
+pub(crate) fn limit_memory(bytes: u64) {
     if memory::limit(bytes).is_err() {
         warn();
     }

@@ -36,7 +36,7 @@ impl Stopwatch {
     }
 
     /// Returns a stopwatch for another process. It starts when it is first read.
-    pub fn of(pid: u32) -> Self {
+    pub(crate) fn of(pid: u32) -> Self {
         Self { pid: Some(pid), ..Self::of_this_process() }
     }
 

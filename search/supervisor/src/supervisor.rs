@@ -84,7 +84,6 @@ pub fn address_space(max_memory: Option<u64>, threads: usize) -> u64 {
 }
 
 /// Limits this process to what such a search needs.
-#[doc(hidden)]
 pub fn limit_memory_of_search(max_memory: Option<u64>, threads: usize) {
     const USED_BY_PROGRAM: u64 = 1 << 30;
     crate::limit_memory(address_space(max_memory, threads));

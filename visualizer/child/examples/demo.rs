@@ -10,6 +10,5 @@ use serde as _;
 
 fn main() -> std::process::ExitCode {
     let next = &["cargo lab search pingpong --clients 2 --pings 2"];
-    child::Demo::of_paxos("cargo lab demo", next, paxos::demo())
-        .main_with_rules(&[paxos::promises_are_kept()])
+    child::Demo::of_paxos("cargo lab demo", next, paxos::demo()).main(&[paxos::promises_are_kept()])
 }

@@ -48,13 +48,8 @@ impl Demo {
         Self { name: "paxos demo", command, introduction, system, settings, goals: vec![goal], next }
     }
 
-    /// The `main` of the demo's driver.
-    pub fn main(self) -> ProcessExitCode {
-        self.main_with_rules(&[])
-    }
-
-    /// As [`main`](Self::main), with rules that name the first wrong step.
-    pub fn main_with_rules(self, rules: &[Rule]) -> ProcessExitCode {
+    /// The `main` of the demo's driver. The rules name the first wrong step.
+    pub fn main(self, rules: &[Rule]) -> ProcessExitCode {
         supervised(|child| {
             answer(child, |process, console| {
                 let path = env::args_os().nth(1).map(PathBuf::from);
@@ -65,18 +60,7 @@ impl Demo {
     }
 
     /// Runs the demo in this process, without a supervisor. `path` replaces the default path of the trace.
-    pub fn print(self, path: Option<PathBuf>, console: &mut Console<'_>) -> ExitCode {
-        self.print_with_rules(path, &[], console)
-    }
-
-    /// As [`print`](Self::print), with rules that name the first wrong step.
-    #[doc(hidden)]
-    pub fn print_with_rules(
-        self,
-        path: Option<PathBuf>,
-        rules: &[Rule],
-        console: &mut Console<'_>,
-    ) -> ExitCode {
+    pub fn print(self, path: Option<PathBuf>, rules: &[Rule], console: &mut Console<'_>) -> ExitCode {
         let process =
             Process { cancel: self.settings.cancel.clone(), supervision: self.settings.supervision };
         self.run(path, rules, &process, console)

@@ -4,7 +4,6 @@
 //! The hidden module `job` has the options of a search and runs it, for drivers and for `everyorder::Check`.
 
 mod demo;
-#[doc(hidden)]
 pub mod job;
 
 use std::env;
@@ -32,7 +31,10 @@ pub struct Process {
 /// # Errors
 ///
 /// When the supervisor is gone.
-pub fn answer(child: Child, run: impl FnOnce(&Process, &mut Console<'_>) -> ExitCode) -> io::Result<()> {
+pub(crate) fn answer(
+    child: Child,
+    run: impl FnOnce(&Process, &mut Console<'_>) -> ExitCode,
+) -> io::Result<()> {
     answer_with_traces(child, |process, console, _| run(process, console))
 }
 
@@ -41,7 +43,7 @@ pub fn answer(child: Child, run: impl FnOnce(&Process, &mut Console<'_>) -> Exit
 /// # Errors
 ///
 /// When the supervisor is gone.
-pub fn answer_with_traces(
+pub(crate) fn answer_with_traces(
     child: Child,
     run: impl FnOnce(&Process, &mut Console<'_>, &mut Vec<Found>) -> ExitCode,
 ) -> io::Result<()> {
@@ -49,7 +51,6 @@ pub fn answer_with_traces(
 }
 
 /// The end of a search.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Ending {
     /// The exit code.
@@ -69,7 +70,6 @@ impl From<ExitCode> for Ending {
 /// # Errors
 ///
 /// When the supervisor is gone.
-#[doc(hidden)]
 pub fn answer_search(
     child: Child,
     run: impl FnOnce(&Process, &mut Console<'_>, &mut Vec<Found>) -> Ending,

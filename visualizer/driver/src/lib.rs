@@ -56,7 +56,6 @@ use framework::testing::Lab;
 use trace::question::Job;
 
 pub use child::Demo;
-#[doc(hidden)]
 pub use command::Prepared as PreparedSearch;
 pub use live::perform;
 

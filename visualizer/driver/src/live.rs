@@ -122,5 +122,5 @@ fn in_a_run(
             .map_err(|error| format!("a message is another one now: {error}"))?;
         network.push(Envelope { from, to, message });
     }
-    Ok(State::of_run_over(scenario.system.links(), nodes, network, supervision))
+    Ok(State::of_run(scenario.system.links(), nodes, network, supervision))
 }

@@ -31,18 +31,14 @@ pub use command::{Viewer, about, command, run};
 pub use found::print_found;
 pub use launch::{driver_of, viewer};
 pub use origin::program_of;
-#[doc(hidden)]
 pub use progress::LiveLine;
 pub use shell::cargo::built_program;
 pub use supervise::run as supervise;
-#[doc(hidden)]
 pub use supervise::{listen_for_interrupts, may_build_lines};
 
 /// The help of the argument that names a trace.
-#[doc(hidden)]
 pub const TRACE_HELP: &str =
     "A saved trace of up to 32 MiB, or its name, such as `t19`; by default the newest";
 
 /// The summary of `cargo lab prove` in the help.
-#[doc(hidden)]
 pub const PROVE_ABOUT: &str = "Prove a finished solution safe in small systems; gives no points";

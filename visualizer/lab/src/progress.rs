@@ -27,7 +27,6 @@ impl LiveLine {
     }
 
     /// Draws the line with this text.
-    #[doc(hidden)]
     pub fn show(&self, text: String) {
         draw(&self.0, text);
     }

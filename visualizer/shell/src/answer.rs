@@ -14,7 +14,6 @@ pub struct Answer {
 }
 
 /// An answer, with what the supervisor has to know about the options of a search.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SearchAnswer {
     /// The exit code and the output.

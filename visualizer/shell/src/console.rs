@@ -67,7 +67,6 @@ impl<'a> Console<'a> {
     }
 
     /// Refuses a feature that this system lacks, and prints why.
-    #[doc(hidden)]
     pub fn require_unix(&mut self, feature: &str) -> Result<(), ExitCode> {
         portable::os::require_unix(feature).map_err(|refusal| {
             self.error(refusal);
@@ -77,7 +76,6 @@ impl<'a> Console<'a> {
 
     /// Returns the file of a trace that the user names. A test cannot know in which folder cargo was started, so the paths that it
     /// prints are found from any folder of the workspace.
-    #[doc(hidden)]
     pub fn trace_file(&self, path: &Path) -> PathBuf {
         let own = self.here.join(path);
         let of_test = Workspace::of_project(&self.here).root.join(path);

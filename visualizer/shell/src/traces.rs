@@ -15,7 +15,6 @@ impl Console<'_> {
     /// # Errors
     ///
     /// When no trace fits, or several do.
-    #[doc(hidden)]
     pub fn choose_trace(&mut self, given: Option<&PathBuf>) -> Result<PathBuf, Problem> {
         if let Some(path) = given.filter(|path| !is_name(path) || self.here.join(path).exists()) {
             return Ok(path.clone());

@@ -110,7 +110,7 @@ impl Workspace {
     }
 
     /// The default folder of traces. In a copy of the labs it is always `target/traces`, as their pages say.
-    pub fn traces(&self) -> PathBuf {
+    pub(crate) fn traces(&self) -> PathBuf {
         if Standalone::get().is_some() {
             self.project_traces()
         } else {

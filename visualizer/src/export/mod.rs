@@ -77,7 +77,7 @@ impl Format {
     ];
 
     /// The format with a name.
-    pub fn named(name: &str) -> Option<Self> {
+    pub(crate) fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().find(|(known, ..)| *known == name).map(|(_, format, _)| *format)
     }
 }

@@ -63,10 +63,8 @@ fn the_lines_on_top() {
     let mut session = session(sample::demo());
     let style = RowStyle::new(78);
     let mut lines = vec![title(&session, style)];
-    lines.extend(strip(&session, style, 3));
     act(&mut session, Action::Go, "9");
     lines.push(title(&session, style));
-    lines.extend(strip(&session, RowStyle { width: 30, signs: Signs::Ascii }, 3));
     let lines: Vec<String> = lines.iter().map(|line| line.text().trim_end().to_owned()).collect();
     insta::assert_snapshot!(lines.join("\n"));
 }

@@ -7,7 +7,7 @@ use super::RowStyle;
 use crate::session::Session;
 
 /// The name of the trace, its stage, what is wrong at this step, and the step.
-pub fn title(session: &Session, style: RowStyle) -> Line {
+pub(crate) fn title(session: &Session, style: RowStyle) -> Line {
     let (model, step) = (session.model(), session.step());
     let name = match session.notebook.path.as_ref().and_then(|path| path.file_name()) {
         _ if session.is_live() => format!("live: {}", model.branch()),
@@ -58,16 +58,4 @@ fn state(session: &Session, style: RowStyle) -> Line {
         _ => return Line::new(),
     };
     Line::of(Role::Bad, format!("  {} {wrong}", style.no()))
-}
-
-/// A line for each invariant that is violated at the present step, and at most `lines` of them.
-pub fn strip(session: &Session, style: RowStyle, lines: usize) -> Vec<Line> {
-    let model = session.model();
-    let broken = model.broken(session.step()).into_iter().take(lines);
-    broken
-        .map(|row| {
-            Line::of(Role::Bad, format!(" {} {}", style.no(), model.title(row)))
-                .fit(style.width, style.more())
-        })
-        .collect()
 }

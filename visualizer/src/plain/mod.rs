@@ -68,7 +68,7 @@ pub fn run(session: &mut Session, commands: &str, out: &mut dyn Write) -> io::Re
 /// # Errors
 ///
 /// The terminal cannot be read or written.
-pub fn ask(session: &mut Session, input: &mut dyn BufRead, out: &mut dyn Write) -> io::Result<()> {
+pub(crate) fn ask(session: &mut Session, input: &mut dyn BufRead, out: &mut dyn Write) -> io::Result<()> {
     print(out, &facts::summary(session))?;
     print(out, &["`help` lists the commands; `quit` ends.".to_owned()])?;
     let mut warned = false;

@@ -24,11 +24,11 @@ pub enum Panel {
 
 impl Panel {
     /// All, in the order of their numbers.
-    pub const ALL: [Self; 7] =
+    pub(crate) const ALL: [Self; 7] =
         [Self::Trace, Self::State, Self::Pending, Self::Why, Self::Step, Self::Notes, Self::Tree];
 
     /// Its number, from 1.
-    pub fn number(self) -> usize {
+    pub(crate) fn number(self) -> usize {
         Self::ALL.iter().position(|panel| *panel == self).map_or(1, |place| place + 1)
     }
 
@@ -321,7 +321,7 @@ pub(crate) const SOURCE: &str = "source";
 pub(crate) const EDIT: &str = "edit";
 
 /// The table. The keys of a panel come before those for everywhere.
-pub const TABLE: &[Entry] = &[
+pub(crate) const TABLE: &[Entry] = &[
     entry(A::Next, "next", &["Right", "Space", "."], "next step", Number("COUNT"), |s, n| s.step_by(true, n)),
     entry(A::Previous, "back", &["Left", ","], "previous step", Number("COUNT"), |s, n| s.step_by(false, n)),
     entry(A::Go, "go", &["g"], "go to a step by its number", Number("STEP"), S::go),
@@ -559,12 +559,12 @@ pub const TABLE: &[Entry] = &[
 /// # Panics
 ///
 /// The action is not in the table, which a test forbids.
-pub fn entry_of(action: Action) -> &'static Entry {
+pub(crate) fn entry_of(action: Action) -> &'static Entry {
     TABLE.iter().find(|entry| entry.action == action).expect("every action is in the table")
 }
 
 /// The entry of a key in a panel.
-pub fn of_key(key: &str, panel: Panel) -> Option<&'static Entry> {
+pub(crate) fn of_key(key: &str, panel: Panel) -> Option<&'static Entry> {
     let here = |entry: &&Entry| entry.keys.contains(&key);
     let inside = TABLE.iter().filter(|entry| entry.scope == In(panel)).find(here);
     inside.or_else(|| TABLE.iter().filter(|entry| !matches!(entry.scope, In(_))).find(here))
@@ -575,7 +575,7 @@ pub fn of_key(key: &str, panel: Panel) -> Option<&'static Entry> {
 /// # Errors
 ///
 /// The name is unknown, or begins several commands.
-pub fn of_name(name: &str) -> Result<&'static Entry, String> {
+pub(crate) fn of_name(name: &str) -> Result<&'static Entry, String> {
     if let Some(entry) = TABLE.iter().find(|entry| entry.name == name) {
         return Ok(entry);
     }

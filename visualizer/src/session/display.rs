@@ -60,7 +60,7 @@ impl Session {
     }
 
     /// Looks at the state of another node.
-    pub fn look_at(&mut self, node: usize) {
+    pub(crate) fn look_at(&mut self, node: usize) {
         if node < self.model.nodes() && node != self.node() {
             self.cursor.node = node;
             self.cursor.field = None;

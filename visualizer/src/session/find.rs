@@ -26,7 +26,7 @@ impl Search {
 
 impl Session {
     /// The steps that the trace panel lists, in order.
-    pub fn listed(&self) -> Vec<usize> {
+    pub(crate) fn listed(&self) -> Vec<usize> {
         match &self.search.filter {
             Some((_, steps)) => steps.clone(),
             None => {
@@ -54,12 +54,12 @@ impl Session {
     }
 
     /// The query by which the trace is filtered.
-    pub fn filter(&self) -> Option<&Query> {
+    pub(crate) fn filter(&self) -> Option<&Query> {
         self.search.filter.as_ref().map(|(query, _)| query)
     }
 
     /// The query of the search, and the steps that fit.
-    pub fn query(&self) -> Option<(&Query, &BTreeSet<usize>)> {
+    pub(crate) fn query(&self) -> Option<(&Query, &BTreeSet<usize>)> {
         self.search.query.as_ref().map(|(query, steps)| (query, steps))
     }
 

@@ -99,17 +99,17 @@ impl Session {
     }
 
     /// Whether the lab's code is at hand.
-    pub fn is_live(&self) -> bool {
+    pub(crate) fn is_live(&self) -> bool {
         self.live.is_some()
     }
 
     /// Whether an answer is still to come.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.live.as_ref().is_some_and(|live| live.running.is_some())
     }
 
     /// Names the present work and its progress.
-    pub fn busy(&self) -> Option<String> {
+    pub(crate) fn busy(&self) -> Option<String> {
         let (running, then) = self.live.as_ref()?.running.as_ref()?;
         let what = match then {
             Then::Take { .. } | Then::Preview { .. } => "the handler runs",
@@ -121,21 +121,21 @@ impl Session {
     }
 
     /// Takes an answer if it has come, and returns the result.
-    pub fn poll(&mut self) -> Option<Result<Done, String>> {
+    pub(crate) fn poll(&mut self) -> Option<Result<Done, String>> {
         let (running, _) = self.live.as_ref()?.running.as_ref()?;
         let performed = running.poll()?;
         self.finish(performed)
     }
 
     /// Waits for the answer that is still to come, if there is one, and returns the result.
-    pub fn wait(&mut self) -> Option<Result<Done, String>> {
+    pub(crate) fn wait(&mut self) -> Option<Result<Done, String>> {
         let (running, _) = self.live.as_ref()?.running.as_ref()?;
         let performed = running.wait();
         self.finish(performed)
     }
 
     /// The preview of an event at this step, if that was the last question.
-    pub fn preview(&self) -> Option<&Preview> {
+    pub(crate) fn preview(&self) -> Option<&Preview> {
         self.live.as_ref()?.preview.as_ref().filter(|preview| preview.step == self.step())
     }
 

@@ -130,7 +130,7 @@ impl Session {
     }
 
     /// The step that is looked at.
-    pub fn step(&self) -> usize {
+    pub(crate) fn step(&self) -> usize {
         self.cursor.step
     }
 
@@ -140,7 +140,7 @@ impl Session {
     }
 
     /// The step that states are compared with.
-    pub fn base_step(&self) -> usize {
+    pub(crate) fn base_step(&self) -> usize {
         self.display.base.unwrap_or_else(|| self.step().saturating_sub(1))
     }
 
@@ -159,14 +159,8 @@ impl Session {
         Some(self.model.step_called(named?.event?)).filter(|step| *step > 0)
     }
 
-    /// Whether the predicate can be explained: it is wrong somewhere, or the trace is about it.
-    pub fn explains(&self) -> bool {
-        let row = &self.model.predicates()[self.cursor.predicate];
-        row.is_finding || row.first_finding().is_some()
-    }
-
     /// Explains the predicate at this step, or if it is broken later, there.
-    pub fn why(&mut self) -> &Why {
+    pub(crate) fn why(&mut self) -> &Why {
         let (predicate, here) = (self.cursor.predicate, self.step());
         let row = &self.model.predicates()[predicate];
         let step = match row.holds(here) {
@@ -182,7 +176,7 @@ impl Session {
     }
 
     /// The steps that stand out in the drawing of the trace.
-    pub fn marks(&mut self) -> Marks {
+    pub(crate) fn marks(&mut self) -> Marks {
         let file = self.model.file();
         let named = self.explanation().and_then(|explanation| explanation.event);
         let breaches = file.other_breaches().into_iter().map(|breach| breach.event);
@@ -210,7 +204,7 @@ impl Session {
     /// # Errors
     ///
     /// Says why not.
-    pub fn can(&self, entry: &Entry) -> Result<(), String> {
+    pub(crate) fn can(&self, entry: &Entry) -> Result<(), String> {
         if entry.live {
             return self.can_live(entry.action);
         }
@@ -256,7 +250,7 @@ impl Session {
     /// # Errors
     ///
     /// Says why it cannot be done.
-    pub fn act(&mut self, entry: &Entry, argument: &str) -> Result<Done, String> {
+    pub(crate) fn act(&mut self, entry: &Entry, argument: &str) -> Result<Done, String> {
         self.can(entry)?;
         if entry.live && self.can_go_live() {
             self.go_live()?;

@@ -65,7 +65,7 @@ impl Session {
     }
 
     /// Jumps to a step and remembers the one that is left.
-    pub fn jump_to(&mut self, step: usize) {
+    pub(crate) fn jump_to(&mut self, step: usize) {
         if step != self.step() {
             self.jumps.leave(self.step());
             self.move_to(step);

@@ -48,7 +48,7 @@ impl Notebook {
     }
 
     /// Says what is not in a file; `None` if everything is.
-    pub fn unsaved(&self) -> Option<&'static str> {
+    pub(crate) fn unsaved(&self) -> Option<&'static str> {
         match (self.unsaved_steps, self.unsaved) {
             (true, _) => Some("the last events are not saved"),
             (false, true) => Some("notes, bookmarks and watches are not saved"),

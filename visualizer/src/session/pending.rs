@@ -26,7 +26,7 @@ enum What {
 
 impl Choice {
     /// The message, if it is one.
-    pub fn message(&self) -> Option<MessageId> {
+    pub(crate) fn message(&self) -> Option<MessageId> {
         match self.what {
             What::Message(id) => Some(id),
             What::Timer(..) => None,
@@ -34,7 +34,7 @@ impl Choice {
     }
 
     /// Whether it is this timer of a node.
-    pub fn is_timer(&self, node: usize, place: usize) -> bool {
+    pub(crate) fn is_timer(&self, node: usize, place: usize) -> bool {
         matches!(self.what, What::Timer(of, at, _) if (of, at) == (node, place))
     }
 
@@ -62,14 +62,14 @@ impl Session {
     }
 
     /// The node at which something pending would happen, by its label.
-    pub fn node_of_choice(&self, label: &str) -> Option<String> {
+    pub(crate) fn node_of_choice(&self, label: &str) -> Option<String> {
         let choice = self.choices().into_iter().find(|choice| choice.label == label)?;
         Some(self.model.file().node_of(&choice.event(&self.model)).to_owned())
     }
 
     /// The possible events: the messages to every node in the order of the lanes, then the timers. Messages that have
     /// arrived are among them only if those are shown, lost ones never.
-    pub fn choices(&self) -> Vec<Choice> {
+    pub(crate) fn choices(&self) -> Vec<Choice> {
         let (model, step) = (&self.model, self.step());
         let mut choices = Vec::new();
         for node in model.lanes() {

@@ -50,7 +50,6 @@ fn run(cargo: &mut Command) -> Result<Output, Problem> {
 }
 
 /// Announces a quiet build of `what` on the standard error output, unless the result is dropped soon.
-#[doc(hidden)]
 #[must_use]
 pub fn announce(cargo: &Command, what: &str) -> Option<Reminder> {
     // Otherwise cargo shows its own progress.
@@ -65,7 +64,6 @@ pub fn announce(cargo: &Command, what: &str) -> Option<Reminder> {
 }
 
 /// Stops announcing the builds of this thread, because another one owns the screen.
-#[doc(hidden)]
 pub fn build_in_background() {
     IS_AWAITED.set(false);
 }

@@ -109,7 +109,7 @@ impl ExitCode {
     }
 
     /// The meaning, as a line of `--help`.
-    pub const fn meaning(self) -> &'static str {
+    pub(crate) const fn meaning(self) -> &'static str {
         match self {
             Self::Success => "passed: no failure, and every goal reached; or --until-goal found one",
             Self::Violated => "an invariant is violated",

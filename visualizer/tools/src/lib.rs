@@ -7,7 +7,6 @@ mod exit_code;
 mod reminder;
 
 pub use exit_code::ExitCode;
-#[doc(hidden)]
 pub use reminder::Reminder;
 
 /// The reason why a command fails, with its exit code.

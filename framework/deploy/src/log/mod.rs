@@ -73,12 +73,6 @@ impl LogError {
         let path = path.to_owned();
         move |source| Self::Io { action, path, source }
     }
-
-    /// Whether there was not enough space, or a file may not be as large.
-    pub fn is_full(&self) -> bool {
-        let full = [io::ErrorKind::StorageFull, io::ErrorKind::QuotaExceeded, io::ErrorKind::FileTooLarge];
-        matches!(self, Self::Io { source, .. } if full.contains(&source.kind()))
-    }
 }
 
 /// Returns the log files of each node of a run, the oldest first.

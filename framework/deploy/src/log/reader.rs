@@ -72,13 +72,13 @@ impl LogReader {
     }
 
     /// The first record.
-    pub fn header(&self) -> &Header {
+    pub(crate) fn header(&self) -> &Header {
         &self.header
     }
 
     /// The number of bytes of a last write that was cut off; 0 if the end is whole, or if not all batches were read. Nothing that it
     /// would have saved was ever acknowledged.
-    pub fn torn(&self) -> u64 {
+    pub(crate) fn torn(&self) -> u64 {
         self.records.torn
     }
 

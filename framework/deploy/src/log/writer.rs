@@ -76,18 +76,13 @@ impl LogWriter {
     /// # Errors
     ///
     /// When the system could not save it.
-    pub fn sync(&mut self) -> Result<(), LogError> {
+    pub(crate) fn sync(&mut self) -> Result<(), LogError> {
         self.file.sync_data().map_err(LogError::io("save", &self.path))
     }
 
     /// The length of the file.
     pub fn len(&self) -> u64 {
         self.len
-    }
-
-    /// Whether the file has no header yet; never true for a file that was created.
-    pub fn is_empty(&self) -> bool {
-        self.len == 0
     }
 
     /// The file.

@@ -14,15 +14,6 @@ use crate::file::{Happening, Site, SiteKind, Sites, Timer, TraceFile, relative_p
 /// The largest number of source files that are read.
 const FILES_MAX: usize = 300;
 
-/// Stores the locations of each step's effects in a trace, and [completes](complete) them.
-pub fn locate(trace: &mut TraceFile, effects: Vec<Vec<Site>>, root: &Path) {
-    let relative = |site: Site| Some(Site { file: relative_path(&site.file)?, ..site });
-    let of_steps = effects.into_iter().map(|sites| sites.into_iter().filter_map(relative).collect());
-    let all: Vec<Sites> = trace.history.iter().map(|_| Sites::default()).chain(of_steps).collect();
-    trace.set_sites(&all);
-    complete(trace, root);
-}
-
 /// Adds the handler of each event to a newly recorded trace, if exactly one function in the workspace `root` matches.
 pub fn complete(trace: &mut TraceFile, root: &Path) {
     let (recorded, files) = (trace.sites(), sources(trace, root));
@@ -163,6 +154,15 @@ impl<'a> Call<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Stores the locations of each step's effects in a trace, and [completes](complete) them.
+    fn locate(trace: &mut TraceFile, effects: Vec<Vec<Site>>, root: &Path) {
+        let relative = |site: Site| Some(Site { file: relative_path(&site.file)?, ..site });
+        let of_steps = effects.into_iter().map(|sites| sites.into_iter().filter_map(relative).collect());
+        let all: Vec<Sites> = trace.history.iter().map(|_| Sites::default()).chain(of_steps).collect();
+        trace.set_sites(&all);
+        complete(trace, root);
+    }
 
     /// The locations of the last event of a trace in which `Server` had an effect in the file `active`.
     fn located(files: &[(&str, &str)], active: Option<&str>) -> Vec<String> {

@@ -20,13 +20,12 @@ use portable::os::files::canonical;
 use crate::file::relative_path;
 use crate::model::Model;
 
-#[doc(hidden)]
 pub use dispatch::handling;
 pub use executed::{Executed, add_executed};
 pub use hazards::hazards;
-pub use locate::{complete, handlers, locate};
+pub use locate::{complete, handlers};
 pub(crate) use suspects::first_event;
-pub use suspects::suspects;
+pub(crate) use suspects::suspects;
 
 /// The size of the largest source file that is read, in bytes.
 const SOURCE_MAX: u64 = 1 << 20;

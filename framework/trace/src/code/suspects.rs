@@ -7,7 +7,7 @@ use crate::model::Model;
 /// Returns the locations to read first, each with the [number](Model::number) of its event: the line that panicked, else the lines that
 /// assign the wrong field, if coverage counters were read. The lines at which an event sends or persists are known too, but they are
 /// rarely the wrong ones.
-pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
+pub(crate) fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     let Some(event) = first_event(model) else { return Vec::new() };
     let sites = model.sites(event);
     match sites.iter().find(|site| site.kind == SiteKind::Panic) {

@@ -51,7 +51,7 @@ pub(super) fn goes_on(file: &TraceFile) -> bool {
 
 impl Model {
     /// The reason to look at some events first; `None` if the trace shows no failure, or none that an event is to blame for.
-    pub fn culprit(&self) -> Option<Culprit> {
+    pub(crate) fn culprit(&self) -> Option<Culprit> {
         let file = self.file();
         if !self.is_failure()
             || self.step(self.len()).is_some_and(|step| step.fault.is_some()) && file.wrong_step().is_none()
@@ -115,7 +115,6 @@ impl Model {
     }
 
     /// The verdict without its reason, for a title: `violated; expected: agreement`. `place` follows its first word.
-    #[doc(hidden)]
     pub fn verdict_title(&self, place: &str) -> String {
         let verdict = &self.file().verdict;
         let separator = if verdict.is_of_property() { "; expected:" } else { ":" };
@@ -123,7 +122,6 @@ impl Model {
     }
 
     /// The sentence that follows the [title](Self::verdict_title): `but: server1 and server2 both lead`.
-    #[doc(hidden)]
     pub fn verdict_reason(&self) -> String {
         let verdict = &self.file().verdict;
         // Only these reasons are whole sentences of a test. Any other is a predicate's own text.
@@ -133,7 +131,6 @@ impl Model {
     }
 
     /// The words that place the verdict beside the step of the [first violation](Self::first_violation).
-    #[doc(hidden)]
     pub fn verdict_place(&self) -> &'static str {
         match self.file().verdict.is_absence() {
             _ if self.is_cut() => "some time after",
@@ -271,7 +268,7 @@ impl Model {
     }
 
     /// Whether a node is a client that the test drives.
-    pub fn is_client(&self, node: usize) -> bool {
+    pub(crate) fn is_client(&self, node: usize) -> bool {
         let fields = self.pool().entry(self.state(node, 0).fields);
         matches!(fields, Some(Entry::Record(name, _)) if name == "ClientWorker" || name == "InteractiveClient")
     }

@@ -60,12 +60,12 @@ pub struct Part {
 
 impl Part {
     /// The kind of difference.
-    pub fn sign(&self) -> Sign {
+    pub(crate) fn sign(&self) -> Sign {
         Sign::of(self.before.as_ref(), self.after.as_ref())
     }
 
     /// The path from a node, for a part of its fields: `log[3].term`.
-    pub fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         self.key.strip_prefix('.').unwrap_or(&self.key)
     }
 }
@@ -104,7 +104,7 @@ const DEPTH_MAX: usize = 250;
 
 /// The parts of two versions of a value. If the versions are of different kinds, only the parts of the new one are returned, as
 /// new. A variant that only wraps a struct has the fields of that struct, so a path reads `role.next_index`.
-pub fn parts(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> Vec<Part> {
+pub(crate) fn parts(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> Vec<Part> {
     let own = own_parts(pool, before, after);
     let [Part { before: old, after: new, .. }] = own[..] else { return own };
     let wraps = |whole: Option<ValueId>| whole.is_some_and(|whole| wrapped(pool, whole).is_some());
@@ -137,7 +137,7 @@ fn own_parts(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> 
 }
 
 /// Whether two values differ only in their parts, and not as a whole.
-pub fn same_kind(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> bool {
+pub(crate) fn same_kind(pool: &Values, before: Option<ValueId>, after: Option<ValueId>) -> bool {
     // `None` and `Some(…)` are different kinds; the contents of two `Some` are compared.
     let (Some(before), Some(after)) = (before, after) else { return false };
     match (pool.entry(before), pool.entry(after)) {
@@ -153,7 +153,7 @@ pub fn same_kind(pool: &Values, before: Option<ValueId>, after: Option<ValueId>)
 }
 
 /// The number of items of a collection; `None` for anything else.
-pub fn size(pool: &Values, value: ValueId) -> Option<usize> {
+pub(crate) fn size(pool: &Values, value: ValueId) -> Option<usize> {
     match pool.entry(peeled(pool, value))? {
         Entry::List(items) => Some(items.len()),
         Entry::Map(entries) => Some(entries.len()),
@@ -237,7 +237,12 @@ fn align(before: &[ValueId], after: &[ValueId]) -> Vec<(Option<usize>, Option<us
 }
 
 /// The smallest parts in which two versions of a value differ, at most `max`. The key of each is its path: `.log[3].term`.
-pub fn smallest(pool: &Values, before: Option<ValueId>, after: Option<ValueId>, max: usize) -> Vec<Part> {
+pub(crate) fn smallest(
+    pool: &Values,
+    before: Option<ValueId>,
+    after: Option<ValueId>,
+    max: usize,
+) -> Vec<Part> {
     let mut found = Vec::new();
     let whole = Part { label: String::new(), key: String::new(), before, after };
     descend(pool, whole, DEPTH_MAX, max, &mut found);
@@ -322,7 +327,7 @@ pub fn changes(model: &Model, node: usize, base: usize, step: usize, max: usize)
 }
 
 /// The timers of `after` that are not in `before`, and those of `before` that are not in `after`.
-pub fn timers<'a>(
+pub(crate) fn timers<'a>(
     before: impl Iterator<Item = &'a Timer>,
     after: &'a [Timer],
 ) -> (Vec<&'a Timer>, Vec<&'a Timer>) {

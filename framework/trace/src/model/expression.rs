@@ -97,12 +97,11 @@ impl Expression {
     /// # Errors
     ///
     /// Names the first that does not. With `may_come`, for a trace that can continue, a field is only refused if one has a similar name.
-    pub fn check(&self, model: &Model, may_come: bool) -> Result<(), String> {
+    pub(crate) fn check(&self, model: &Model, may_come: bool) -> Result<(), String> {
         check(&self.expression, model, may_come)
     }
 
     /// The result of that check as a warning. It is not an error, since one list of expressions may serve many traces.
-    #[doc(hidden)]
     pub fn warning(&self, model: &Model, may_come: bool) -> Option<String> {
         let problem = self.check(model, may_come).err()?;
         Some(crate::text::one_line(&format!("warning: {problem}")))
@@ -117,12 +116,6 @@ impl Expression {
     pub fn since(&self, model: &Model, step: usize) -> usize {
         let now = self.at(model, step);
         (0..step).rev().find(|s| self.at(model, *s) != now).map_or(0, |s| s + 1)
-    }
-
-    /// The nearest step after or before `step` at which the value changes.
-    pub fn next_change(&self, model: &Model, step: usize, forward: bool) -> Option<usize> {
-        let changes = |s: &usize| self.at(model, *s) != self.at(model, *s - 1);
-        if forward { (step + 1..=model.len()).find(changes) } else { (1..step).rev().find(changes) }
     }
 }
 
@@ -474,8 +467,8 @@ mod tests {
         assert_eq!(at("server9.field", 8), "None");
         assert_eq!(at("-3 < 0", 8), "true");
         let watch = Expression::parse("max(acceptor*.prepared)").unwrap();
-        assert_eq!((watch.since(&model, 18), watch.next_change(&model, 18, false)), (8, Some(8)));
-        assert_eq!((watch.since(&model, 1), watch.next_change(&model, 2, true)), (0, Some(8)));
+        assert_eq!(watch.since(&model, 18), 8);
+        assert_eq!(watch.since(&model, 1), 0);
     }
 
     #[test]

@@ -9,9 +9,9 @@ use crate::values::{Entry, ValueId, Values};
 /// The path of a node's pending timers.
 pub const TIMERS: &str = "@timers";
 /// The path of a node's durable state.
-pub const DURABLE: &str = "@durable";
+pub(crate) const DURABLE: &str = "@durable";
 /// The path that says whether a node runs.
-pub const UP: &str = "@up";
+pub(crate) const UP: &str = "@up";
 
 /// A field of a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,7 +87,7 @@ pub(super) fn key_text(pool: &Values, key: ValueId) -> String {
 }
 
 /// The part of a value at a path.
-pub fn at(pool: &Values, value: ValueId, path: &str) -> Option<ValueId> {
+pub(crate) fn at(pool: &Values, value: ValueId, path: &str) -> Option<ValueId> {
     keys(path)?.iter().try_fold(value, |here, key| step(pool, here, key))
 }
 
@@ -131,7 +131,7 @@ pub(super) fn peeled(pool: &Values, value: ValueId) -> ValueId {
 }
 
 /// The content at a path of a node.
-pub fn find<'a>(pool: &Values, state: &'a NodeState, path: &str) -> Found<'a> {
+pub(crate) fn find<'a>(pool: &Values, state: &'a NodeState, path: &str) -> Found<'a> {
     if path == TIMERS {
         return Found::Timers(&state.timers);
     }
@@ -199,7 +199,7 @@ impl Model {
     }
 
     /// The path of a field of a node as predicates name it: in a client worker, it begins at the client.
-    pub fn full_path(&self, node: usize, path: &str) -> String {
+    pub(crate) fn full_path(&self, node: usize, path: &str) -> String {
         if let Some(special) = ["timers", "durable", "up"].iter().find(|word| path == **word) {
             let is_field = self.is_path(node, path);
             return if is_field { path.to_owned() } else { format!("@{special}") };

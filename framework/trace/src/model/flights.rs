@@ -189,7 +189,7 @@ impl Model {
     }
 
     /// The copy that arrives in a step, for the first time or as a duplicate; `None` if the trace does not have its send.
-    pub fn copy_delivered(&self, step: usize) -> Option<&Flight> {
+    pub(crate) fn copy_delivered(&self, step: usize) -> Option<&Flight> {
         self.flights.delivered.get(&step).map(|copy| &self.copies()[*copy])
     }
 
@@ -211,15 +211,6 @@ impl Model {
             0 => Some(1 + self.history().iter().rposition(|event| event.message() == Some(flight.id))?),
             first => Some(self.number(first)),
         }
-    }
-
-    /// The step that delivers the copy of a message that a step sends. If it sends none, the first later step that delivers any.
-    pub fn next_arrival(&self, id: MessageId, step: usize) -> Option<usize> {
-        let own = self.copies_sent(step).iter().filter(|flight| flight.id == id);
-        let arrivals = self.arrivals(id);
-        let later = || arrivals.get(arrivals.partition_point(|arrival| *arrival <= step)).copied();
-        let first = own.map(|flight| flight.arrives).reduce(Option::or);
-        first.filter(|first| *first != Some(0)).unwrap_or_else(later)
     }
 
     /// The messages that were dropped and not sent again, after a step, in the order of their numbers.

@@ -15,7 +15,6 @@ impl Model {
 
     /// The steps that are folded, in order: those of the embedded protocol that neither change the application nor send one of its
     /// messages. The last step is never among them, nor one that prints or that the explanation is about.
-    #[doc(hidden)]
     pub fn folded_steps(&self) -> &[usize] {
         self.folded.get_or_init(|| {
             if self.layers().is_none() {

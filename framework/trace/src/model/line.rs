@@ -190,7 +190,7 @@ impl Line {
 
     /// The same line with one role for all parts.
     #[must_use]
-    pub fn all(&self, role: Role) -> Self {
+    pub(crate) fn all(&self, role: Role) -> Self {
         Self::of(role, self.text())
     }
 

@@ -212,11 +212,6 @@ impl Model {
         self.file.steps.len()
     }
 
-    /// Whether the trace has no steps.
-    pub fn is_empty(&self) -> bool {
-        self.file.steps.is_empty()
-    }
-
     /// The number of a step as people see it, counted from the initial state of the system.
     pub fn number(&self, step: usize) -> usize {
         self.file.history.len() + step
@@ -275,7 +270,6 @@ impl Model {
     }
 
     /// The nodes that a diagram draws. In a counterexample, a client that takes no part has no lane.
-    #[doc(hidden)]
     pub fn busy_lanes(&self) -> Vec<usize> {
         let senders =
             BTreeSet::from_iter(self.file.steps.iter().filter_map(|step| self.ends(step.event.message()?).0));
@@ -339,7 +333,7 @@ impl Model {
     }
 
     /// The step that first sent a message: 0 if it was there at the start, `None` if it was never sent.
-    pub fn first_sent(&self, id: MessageId) -> Option<usize> {
+    pub(crate) fn first_sent(&self, id: MessageId) -> Option<usize> {
         self.first_sent[id as usize]
     }
 
@@ -351,11 +345,6 @@ impl Model {
     /// The truth of the predicates at every step; the predicate that the trace is about comes first.
     pub fn predicates(&self) -> &[PredicateRow] {
         &self.predicates
-    }
-
-    /// The step that shows the finding: the last one.
-    pub fn finding(&self) -> usize {
-        self.len()
     }
 
     /// Whether a step is one of those at the end that can repeat forever.

@@ -116,7 +116,6 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
 
 impl Model {
     /// The name of a predicate as people see it.
-    #[doc(hidden)]
     pub fn title(&self, row: &PredicateRow) -> String {
         in_words(&row.name)
     }

@@ -96,13 +96,11 @@ impl Model {
     }
 
     /// [`chapter_after`](Self::chapter_after) as people see it.
-    #[doc(hidden)]
     pub fn title_after(&self, step: usize) -> Option<String> {
         Some(self.stage_title(self.chapter_after(step)?, self.number(step)))
     }
 
     /// [`chapter_of`](Self::chapter_of) as people see it.
-    #[doc(hidden)]
     pub fn title_of(&self, step: usize) -> Option<String> {
         Some(self.stage_title(self.chapter_of(step)?, self.number(step.max(1)) - 1))
     }
@@ -123,7 +121,7 @@ impl Model {
     }
 
     /// The name of the stage to which a step belongs. The start belongs to the stage of the first step.
-    pub fn chapter_of(&self, step: usize) -> Option<&str> {
+    pub(crate) fn chapter_of(&self, step: usize) -> Option<&str> {
         let begun = self.stages().partition_point(|stage| stage.after < self.number(step.max(1)));
         Some(&self.stages()[..begun].last()?.name)
     }

@@ -14,9 +14,9 @@ use super::predicates::PredicateRow;
 use crate::file::{PredicateKind, VerdictKind};
 
 pub use blame::Blamed;
-pub use blame::substitutes;
+pub(crate) use blame::substitutes;
 pub use meet::Meeting;
-pub use narrow::narrowed;
+pub(crate) use narrow::narrowed;
 pub use race::Race;
 
 /// The largest number of changes listed for the decisive step.
@@ -91,16 +91,6 @@ impl Why {
         let reason = truth.map_or_else(String::new, |truth| truth.reason.clone());
         Self { predicate, step, holds, reason, since, changes, blamed, past, outside, meetings, races }
     }
-
-    /// The last step after which the truth was different.
-    pub fn last_otherwise(&self) -> Option<usize> {
-        self.since.and_then(|since| since.checked_sub(1))
-    }
-
-    /// The sentence about substitutes for blamed fields that the nodes lack; `None` if they have all of them.
-    pub fn substitutes(&self, model: &Model) -> Option<String> {
-        blame::substitutes(model, &self.blamed)
-    }
 }
 
 /// The first step of the unbroken sequence up to `step` with the same truth.
@@ -120,7 +110,8 @@ fn since(row: &PredicateRow, step: usize) -> Option<usize> {
 
 impl Model {
     /// Explains the finding of the trace at its end.
-    pub fn why(&self) -> Why {
+    #[cfg(test)]
+    pub(crate) fn why(&self) -> Why {
         Why::new(self, 0, self.first_violation())
     }
 }
@@ -134,7 +125,7 @@ mod tests {
     fn the_lost_promise_is_the_first_race() {
         let model = Model::new(sample::demo());
         let why = model.why();
-        assert_eq!((why.since, why.last_otherwise(), why.holds), (Some(18), Some(17), Some(false)));
+        assert_eq!((why.since, why.holds), (Some(18), Some(false)));
         assert_eq!(why.reason, "proposer1 decided A, but proposer2 decided B");
         let blamed: Vec<_> =
             why.blamed.iter().map(|b| (b.name.as_str(), b.value.as_str(), b.since)).collect();
@@ -199,7 +190,7 @@ mod tests {
         server2: leader Some(server2), phase Leader { progress: {server1: Progress {…, since 6
         server1: leader Some(server1), phase Leader { progress: {server2: Progress {…, since 5
         ");
-        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"VariantServer has no field `role`, so this shows the field that changed last");
+        insta::assert_snapshot!(substitutes(&model, &why.blamed).unwrap(), @"VariantServer has no field `role`, so this shows the field that changed last");
         assert_eq!((why.past.as_slice(), why.outside.as_slice()), (&[1, 2, 3, 4, 5, 6][..], &[][..]));
         let voter = model.node_called("server3").unwrap();
         let meeting = &why.meetings[0];
@@ -217,7 +208,7 @@ mod tests {
         server2: saved.term 5, saved.vote None, commit 1, and more, since 16
         server1: commit 1, applied 1, phase.progress[server3].next 2, and more, since 14
         ");
-        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"VariantServer has no field `commit_index` or `log`, so this shows the field that changed last");
+        insta::assert_snapshot!(substitutes(&model, &why.blamed).unwrap(), @"VariantServer has no field `commit_index` or `log`, so this shows the field that changed last");
         // Server2 got its entry at step 4, and server1 its own by step 12; neither depends on the other.
         for step in [4, 12, 14, 16] {
             assert!(why.past.contains(&step), "{step} of {:?}", why.past);
@@ -236,7 +227,7 @@ mod tests {
             file.steps[last].truth[0].blame = blame.collect();
             let model = Model::new(file);
             let why = model.why();
-            format!("{}{}", blamed(&why), why.substitutes(&model).unwrap_or_default())
+            format!("{}{}", blamed(&why), substitutes(&model, &why.blamed).unwrap_or_default())
         };
         // There is one `vote`, but every entry has a `term`.
         insta::assert_snapshot!(blaming(&["vote"]), @r"

@@ -1,7 +1,7 @@
 //! The effects of one event: changed fields, messages, timers and prints.
 
 use super::wrap::length;
-use super::{INDENT, Layout, UNCUT, VALUE_WIDTH, fit, one_line};
+use super::{INDENT, Layout, UNCUT, fit};
 use crate::file::{Message, NodeState, Step, Timer, TraceFile};
 use crate::model::diff::{Part, smallest, timers};
 use crate::model::{Model, label};
@@ -21,49 +21,6 @@ const RECEIVERS_MAX: usize = 5;
 
 /// The largest number of printed lines shown for one event.
 const PRINTS_MAX: usize = 12;
-
-/// The effects of a step in one line of a width: its changed fields, the outermost first, then what it sends.
-pub fn effects(model: &Model, step: usize, width: usize) -> String {
-    let (Some(node), Some(happened)) = (model.acting(step), model.step(step)) else { return String::new() };
-    let (before, after) = (model.state(node, step - 1), model.state(node, step));
-    let rest = sent(model.file(), happened)
-        .into_iter()
-        .chain(happened.fault.as_ref().map(|fault| one_line(&fault.to_string())));
-    let rest = rest.collect::<Vec<_>>().join("; ");
-    let room = if rest.is_empty() { width } else { width.saturating_sub(length(&rest) + 2).max(width / 2) };
-    let mut changes = vec!["loses its fields and its timers".to_owned()];
-    if after.up || !before.up {
-        let (all, _) = changed(model.file(), model.address(node), before, after);
-        let mut parts = own_changes(model, step, all);
-        parts
-            .sort_by_key(|(_, part)| (part.key.starts_with("durable"), part.key.matches(['.', '[']).count()));
-        changes = change_texts(model.pool(), &parts, &Layout::default());
-        let is_cut = changes.first().is_some_and(|first| length(first) + 3 > room);
-        if let Some(short) = is_cut.then(|| short_change(model.pool(), &parts[0].1)).flatten() {
-            changes[0] = short;
-        }
-    }
-    let text = match (changes.is_empty(), rest.is_empty()) {
-        (true, true) => {
-            timers_set(before, happened, after, false).unwrap_or_else(|| "nothing changes".to_owned())
-        }
-        (false, false) => format!("{}; {rest}", first_of(&changes, room)),
-        _ => first_of(&changes, room) + &rest,
-    };
-    fit(&text, width)
-}
-
-/// A replacement whose old value leaves room for the new one: `role: Candidate → Leader`.
-pub(super) fn short_change(pool: &Values, change: &Part) -> Option<String> {
-    let values = [change.before?, change.after?];
-    let [before, after] = match values.map(|id| pool.entry(id)) {
-        [Some(Entry::Record(old, _)), Some(Entry::Record(new, _))] if old != new => {
-            [old.clone(), new.clone()]
-        }
-        _ => [label::abridged(pool, values[0], 12), label::abridged(pool, values[1], VALUE_WIDTH)],
-    };
-    (!change.key.is_empty()).then(|| format!("{}: {before} → {after}", change.path()))
-}
 
 /// The changes that a step makes to a replicated application, or `all` if it leaves the application unchanged.
 pub(super) fn own_changes(model: &Model, step: usize, all: Vec<(bool, Part)>) -> Vec<(bool, Part)> {

@@ -610,11 +610,6 @@ impl TraceFile {
         self.nodes.iter().position(|node| node.address == address)
     }
 
-    /// The verb for a restart of a node after all events: it `starts` if it has not crashed before, as one that was added later.
-    pub fn restarts(&self, node: &str) -> &'static str {
-        self.restarts_in(&Happening::Restart { node: node.to_owned() })
-    }
-
     /// The same for a restart. If that is borrowed from this trace, only the crashes before it count.
     pub fn restarts_in(&self, restart: &Happening) -> &'static str {
         let mut crashed = false;

@@ -252,7 +252,7 @@ impl Group {
     }
 
     /// The processor time that the servers that run have used, all together; `None` where the system does not say it.
-    pub fn processor_time(&mut self) -> Option<Duration> {
+    pub(crate) fn processor_time(&mut self) -> Option<Duration> {
         self.processes().into_iter().map(processor_time).sum()
     }
 
@@ -272,7 +272,7 @@ impl Group {
     /// # Errors
     ///
     /// When there cannot be such a process.
-    pub fn restart(&mut self, server: usize) -> Result<(), GroupError> {
+    pub(crate) fn restart(&mut self, server: usize) -> Result<(), GroupError> {
         if let Servers::Lab(cluster) = &mut self.servers {
             return Ok(cluster.start(Self::node(server), true)?);
         }
@@ -288,7 +288,7 @@ impl Group {
     /// # Errors
     ///
     /// When the cluster of the lab refuses it.
-    pub fn pause(&mut self, server: usize, still: bool) -> Result<(), GroupError> {
+    pub(crate) fn pause(&mut self, server: usize, still: bool) -> Result<(), GroupError> {
         match &mut self.servers {
             Servers::Etcd { processes, .. } => {
                 let signal = if still { Signal::STOP } else { Signal::CONT };

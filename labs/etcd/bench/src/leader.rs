@@ -118,7 +118,7 @@ async fn look(client: &Client) -> Result<Option<usize>, Status> {
 /// # Errors
 ///
 /// When no server answers.
-pub async fn with_members(endpoints: &[String]) -> Result<Vec<String>, Status> {
+pub(crate) async fn with_members(endpoints: &[String]) -> Result<Vec<String>, Status> {
     let client = client(endpoints, PATIENCE)?;
     let members = client.call(rpc::MEMBER_LIST, MemberListRequest::default()).await?.members;
     let mut all = endpoints.to_vec();

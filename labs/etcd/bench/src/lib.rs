@@ -37,7 +37,6 @@ mod setup;
 mod table;
 
 pub use group::{Group, GroupError, free_ports, skip_test};
-pub use leader::with_members;
-pub use load::{Load, measure};
+pub use load::Load;
 pub use options::run;
 pub use report::{Latency, Report, Second};

@@ -261,7 +261,11 @@ fn mixed(number: u64) -> u64 {
 /// # Errors
 ///
 /// When no server answers, or none has a leader.
-pub async fn measure(endpoints: &[String], load: &Load, each: impl FnMut(&Second)) -> Result<Report, Status> {
+pub(crate) async fn measure(
+    endpoints: &[String],
+    load: &Load,
+    each: impl FnMut(&Second),
+) -> Result<Report, Status> {
     Ok(run(endpoints, load, drop, each).await?.report)
 }
 

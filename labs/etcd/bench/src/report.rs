@@ -87,7 +87,7 @@ pub(crate) fn row(name: &str, latency: &Latency, errors: u64) -> String {
 
 impl Report {
     /// The lines of the summary that follow those of the seconds.
-    pub fn summary(&self) -> Vec<String> {
+    pub(crate) fn summary(&self) -> Vec<String> {
         let mut lines = vec![String::new(), TITLES.replacen("second", " total", 1)];
         if self.reads.count > 0 && self.writes.count > 0 {
             lines.push(row("reads", &self.reads, 0));
@@ -110,7 +110,7 @@ impl Report {
     /// # Errors
     ///
     /// When the name has another ending, or the file cannot be written.
-    pub fn save(&self, path: &Path) -> io::Result<()> {
+    pub(crate) fn save(&self, path: &Path) -> io::Result<()> {
         self.save_with(path, "")
     }
 

@@ -19,7 +19,6 @@ const TEXT_MAX: usize = 130;
 const SUSPECT_ARRIVAL: usize = 4;
 
 /// Whether a message belongs to the embedded protocol. One between groups never does, even if it is wrapped as a request of that protocol.
-#[doc(hidden)]
 pub fn is_embedded(layers: &Layers, from: Address, to: Address, message: &Payload) -> bool {
     let groups = (layers.group_of)(from).zip((layers.group_of)(to));
     groups.is_none_or(|(from, to)| from == to) && layers.embeds(message)

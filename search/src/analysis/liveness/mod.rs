@@ -63,7 +63,7 @@ pub enum Liveness {
 
 impl Liveness {
     /// Returns the property in words.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match self {
             Self::CanFinish(goal) | Self::Eventually(goal) => goal.name().to_owned(),
             Self::LeadsTo(trigger, response) => format!("{} leads to {}", trigger.name(), response.name()),

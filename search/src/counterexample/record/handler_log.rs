@@ -50,7 +50,6 @@ pub fn unrecorded<R>(run: impl FnOnce() -> R) -> R {
 }
 
 /// The recording of a thread, for a handler that runs on another one while the first waits.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Recording {
     subscriber: Dispatch,

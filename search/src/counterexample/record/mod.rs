@@ -38,7 +38,7 @@ pub fn record(results: &Results, settings: &Settings, origin: Origin, strategy: 
 }
 
 /// Like [`record`], but also records for every step whether `goals` hold, which the search did not look for.
-pub fn record_with_goals(
+pub(crate) fn record_with_goals(
     results: &Results,
     settings: &Settings,
     goals: &[Predicate],

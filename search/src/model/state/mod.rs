@@ -325,17 +325,8 @@ impl State {
         Ok(())
     }
 
-    /// Returns a state in the middle of a recorded run, with the messages that are on their way. It has no past.
+    /// Returns a state in the middle of a recorded run, which has no past. The messages of each link are in the order of sending.
     pub fn of_run(
-        nodes: Vec<(Address, Local)>,
-        network: impl IntoIterator<Item = Envelope>,
-        supervision: &'static Supervision,
-    ) -> Self {
-        Self::of_run_over(Links::Duplicating, nodes, network, supervision)
-    }
-
-    /// As [`of_run`](Self::of_run), with other links. The messages of each link are in the order of sending.
-    pub fn of_run_over(
         links: Links,
         nodes: Vec<(Address, Local)>,
         network: impl IntoIterator<Item = Envelope>,
@@ -552,7 +543,6 @@ impl State {
     ///
     /// Unlike [`step`](Self::step), it encodes nothing for a supervisor and decodes no durable state, so its time does not grow with a
     /// node's log. If the event is impossible or its handler fails, it returns `None` and changes nothing.
-    #[doc(hidden)]
     pub fn repeat(&mut self, event: &Event) -> Option<Vec<(Address, Payload)>> {
         let delivery = Delivery::default();
         if matches!(event, Event::Crash { .. }) {

@@ -69,7 +69,7 @@ macro_rules! options {
 
         impl SearchOption {
             /// Returns its name, without the dashes.
-            pub fn name(&self) -> &'static str {
+            pub(crate) fn name(&self) -> &'static str {
                 match self {
                     $(Self::$variant { .. } => $name,)*
                 }

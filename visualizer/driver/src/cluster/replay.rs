@@ -249,8 +249,7 @@ fn trace(finding: Finding, scenario: &Scenario, origin: Origin) -> TraceFile {
     let mut recorder = Recorder::new(&asked);
     recorder.file.origin = origin;
     recorder.file.verdict = verdict(&problem);
-    let mut state =
-        State::of_run_over(scenario.system.links(), window.nodes, window.network, asked.supervision);
+    let mut state = State::of_run(scenario.system.links(), window.nodes, window.network, asked.supervision);
     recorder.start(&state);
     // It had bytes when it was saved.
     let _has_bytes = recorder.encode_start(&state);

@@ -73,7 +73,7 @@ fn run(all: &[OsString], console: &mut Console<'_>) -> ExitCode {
     match matches.subcommand() {
         Some(("new", matches)) => new::run(matches, console),
         Some(("demo", matches)) => {
-            demo().print_with_rules(matches.get_one("trace").cloned(), &[paxos::promises_are_kept()], console)
+            demo().print(matches.get_one("trace").cloned(), &[paxos::promises_are_kept()], console)
         }
         Some(("completions", matches)) => completions(matches, console),
         _ => lab::run(args, visualizer::run, console),

@@ -67,7 +67,8 @@ impl Layout {
     }
 
     /// The same with more room between the lanes, for routes of messages.
-    pub fn apart(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
+    #[cfg(test)]
+    pub(crate) fn apart(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
         Self::spaced(model, width, ascii, hide, SPACING_ROUTED, None)
     }
 
@@ -131,7 +132,7 @@ impl Layout {
     }
 
     /// The width before the lanes: selection, number, cause and mark.
-    pub fn gutter(&self) -> usize {
+    pub(crate) fn gutter(&self) -> usize {
         2 * self.number_width + 4
     }
 
@@ -149,7 +150,7 @@ impl Layout {
     }
 
     /// The column of a node's lane.
-    pub fn x(&self, node: usize) -> Option<usize> {
+    pub(crate) fn x(&self, node: usize) -> Option<usize> {
         self.place(node).map(|place| self.columns[place].x)
     }
 

@@ -17,7 +17,7 @@ use crate::file::{Happening, Span};
 pub use super::label::abbreviations;
 pub use layout::{Column, Form, Layout};
 pub use marks::LEGEND;
-pub use routes::Routes;
+use routes::Routes;
 
 /// The highlighted steps of a diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -68,7 +68,8 @@ pub struct Diagram<'a> {
 
 impl<'a> Diagram<'a> {
     /// A diagram with each arrow in the row of its delivery.
-    pub fn rows(model: &'a Model, layout: &'a Layout, marks: &'a Marks) -> Self {
+    #[cfg(test)]
+    pub(crate) fn rows(model: &'a Model, layout: &'a Layout, marks: &'a Marks) -> Self {
         Self { model, layout, marks, routes: Routes::default(), extra: 0 }
     }
 
@@ -211,7 +212,8 @@ impl<'a> Diagram<'a> {
     }
 
     /// The character for the most notable property of a step.
-    pub fn mark(&self, step: usize) -> (char, Role) {
+    #[cfg(test)]
+    pub(crate) fn mark(&self, step: usize) -> (char, Role) {
         self.marks.of(self.model, step, self.layout.ascii).first().copied().unwrap_or((' ', Role::Plain))
     }
 
@@ -378,7 +380,7 @@ pub fn lost_text(model: &Model, step: usize) -> Option<String> {
 }
 
 /// Whether a step had no effect: no change and no message.
-pub fn is_no_op(model: &Model, step: usize) -> bool {
+pub(crate) fn is_no_op(model: &Model, step: usize) -> bool {
     let (Some(node), Some(happened)) = (model.acting(step), model.step(step)) else { return false };
     happened.fault.is_none()
         && happened.sent.is_empty()
@@ -397,32 +399,6 @@ pub fn overview(model: &Model) -> Vec<((usize, usize), (usize, usize))> {
         Some(((place(from?), model.sending_step(step)?), (place(to?), step)))
     });
     lanes.chain(messages).collect()
-}
-
-/// The messages that a step sent: `sent Accept 1 A → a1, a2 (2 never arrive)`; may be empty.
-pub fn sent_text(model: &Model, step: usize, max: usize) -> String {
-    let Some(happened) = model.step(step) else { return String::new() };
-    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
-    let mut lost = 0;
-    for id in &happened.sent {
-        let message = model.message(*id);
-        let text = model.brief_message(*id, 40);
-        match groups.iter_mut().find(|(other, _)| *other == text) {
-            Some((_, to)) => to.push(&message.to),
-            None => groups.push((text, vec![&message.to])),
-        }
-        lost += usize::from(model.next_arrival(*id, step).is_none());
-    }
-    if groups.is_empty() {
-        return String::new();
-    }
-    let texts: Vec<String> =
-        groups.into_iter().map(|(text, to)| format!("{text} → {}", to.join(", "))).collect();
-    let mut text = texts.join("; ");
-    if lost > 0 {
-        text.push_str(&format!(" ({lost} of {} not delivered later)", happened.sent.len()));
-    }
-    Line::plain(text).fit(max, "…").text()
 }
 
 #[cfg(test)]

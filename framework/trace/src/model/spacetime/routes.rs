@@ -7,7 +7,7 @@ use crate::model::line::Role;
 
 /// The route of one message. Columns are counted from the left of the row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Route {
+pub(crate) struct Route {
     /// The step that sent it.
     pub sent: usize,
     /// The step that delivers it.
@@ -22,7 +22,7 @@ pub struct Route {
 
 /// The routes of all messages. A message without a free lane has no route, and is drawn in its row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Routes {
+pub(crate) struct Routes {
     routes: Vec<Route>,
 }
 
@@ -52,7 +52,7 @@ impl Routes {
     }
 
     /// The routes.
-    pub fn all(&self) -> &[Route] {
+    pub(crate) fn all(&self) -> &[Route] {
         &self.routes
     }
 

@@ -88,13 +88,6 @@ fn names_are_as_short_as_they_can_be() {
     assert_eq!(abbreviations(&Model::new(file)), ["clerk", "cli1", "cli2"]);
 }
 
-#[test]
-fn a_step_says_what_it_sent_and_what_gets_lost() {
-    let model = Model::new(sample::demo());
-    insta::assert_snapshot!(sent_text(&model, 7, 200));
-    assert_eq!(sent_text(&model, 18, 200), "");
-}
-
 proptest! {
     /// Every width works, no row is too wide, and no two routes share a place.
     #[test]

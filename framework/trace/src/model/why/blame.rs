@@ -37,7 +37,7 @@ pub struct Blamed {
 
 impl Blamed {
     /// The blamed fields after a step, without duplicates.
-    pub fn all(model: &Model, blame: &[BlamedField], step: usize) -> Vec<Self> {
+    pub(crate) fn all(model: &Model, blame: &[BlamedField], step: usize) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for blame in blame {
             let blamed = Self::new(model, blame, step);
@@ -66,7 +66,7 @@ impl Blamed {
     }
 
     /// The field and its value: `server1.role = Leader`; for a whole node, its last changes.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let whole = self.field.as_ref().is_some_and(|field| field.path.is_empty());
         format!("{}{}{}", self.name, if whole { ": " } else { " = " }, self.value)
     }
@@ -109,7 +109,7 @@ fn last_changes(model: &Model, node: usize, step: usize) -> String {
 }
 
 /// The sentence about substitutes for fields that a node lacks: ``Server has no field `log`, so this shows `entries` ``.
-pub fn substitutes(model: &Model, blamed: &[Blamed]) -> Option<String> {
+pub(crate) fn substitutes(model: &Model, blamed: &[Blamed]) -> Option<String> {
     let mut by_type: BTreeMap<&str, BTreeMap<String, BTreeSet<&str>>> = BTreeMap::new();
     for blamed in blamed.iter().filter(|blamed| !blamed.stands_for.is_empty()) {
         let Some(field) = &blamed.field else { continue };

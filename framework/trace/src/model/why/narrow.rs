@@ -9,7 +9,7 @@ use crate::values::{Entry, ValueId, Values};
 /// Replaces each blamed field whose value is longer than `max` characters by a part of it that is not, if there is one: the slot
 /// or index that the verdict names; without one, the first part in which it differs from the field of the same name that is blamed
 /// at another node, or that its last event changed.
-pub fn narrowed(model: &Model, blamed: &[Blamed], step: usize, max: usize) -> Vec<Blamed> {
+pub(crate) fn narrowed(model: &Model, blamed: &[Blamed], step: usize, max: usize) -> Vec<Blamed> {
     let value = |field: &Field, step: usize| match model.found(field, step) {
         Found::Value(id) => Some(id),
         _ => None,
