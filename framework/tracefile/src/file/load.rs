@@ -416,7 +416,7 @@ mod tests {
         let json = serde_json::to_string(&violated()).unwrap();
         let large = |items: usize| json.replacen('{', &format!("{{\"mood\":[{}0],", "0,".repeat(items)), 1);
         assert!(TraceFile::parse(Path::new("t.json"), large(1_000).as_bytes()).is_ok());
-        insta::assert_snapshot!(refusal(&large(600_000)), @"`t.json` is not a trace file: it has 1200007 bytes of fields that this program does not know; at most 1048576 are read");
+        insta::assert_snapshot!(refusal(&large(600_000)), @"`t.json` is not a trace file: it has 1200018 bytes of fields that this program does not know; at most 1048576 are read");
     }
 
     #[test]
