@@ -85,6 +85,21 @@ fn every_former_name_leads_to_a_present_one() {
     }
 }
 
+/// Otherwise its stored checkpoints could not be resumed.
+#[test]
+fn a_lab_with_a_renamed_property_maps_its_former_name() {
+    let sources = all(".rs");
+    for lab in fs::read_dir(root().join("labs")).unwrap().map(|entry| entry.unwrap().path()) {
+        let own = sources
+            .iter()
+            .filter(|(path, _)| ["src", "course"].iter().any(|it| path.starts_with(lab.join(it))));
+        let text = String::from_iter(own.map(|(_, text)| text.as_str()));
+
+        let is_renamed = renamed::PROPERTIES.iter().any(|(_, name)| text.contains(&format!("\"{name}\"")));
+        assert!(!is_renamed || text.contains("Some(renamed::in_sentence)"), "{}", lab.display());
+    }
+}
+
 #[test]
 fn the_labs_and_their_pages_use_no_former_name() {
     let of_course = |path: &PathBuf| {

@@ -29,6 +29,10 @@ impl Lab for PrimaryBackup {
         true
     }
 
+    fn renamer(&self) -> Option<fn(&str) -> String> {
+        Some(renamed::in_sentence)
+    }
+
     fn about(&self) -> &'static str {
         "Lab 2: a key-value store with a primary and a backup"
     }

@@ -379,11 +379,12 @@ pub(crate) fn keep_stored_properties(disk: &Disk, config: &mut Config) {
     let read = file.and_then(|file| file.take(IDENTITY_BYTES).read_to_end(&mut beginning).ok());
     let stored = read.and_then(|_| postcard::from_bytes::<Identity>(&beginning).ok());
     let Some(stored) = stored.filter(|stored| stored.version < 8) else { return };
-    let stored = stored.with_present_names(config);
+    let renamed = stored.clone().with_present_names(config);
+    let is_stored = |name: String| stored.settings.contains(&name) || renamed.settings.contains(&name);
 
     let settings = &mut config.settings;
-    settings.invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
-    settings.step_invariants.retain(|invariant| stored.settings.contains(&format!("{invariant:?}")));
+    settings.invariants.retain(|invariant| is_stored(format!("{invariant:?}")));
+    settings.step_invariants.retain(|invariant| is_stored(format!("{invariant:?}")));
     if stored.settings.contains(", stuck: None, ") {
         settings.stuck = None;
     }

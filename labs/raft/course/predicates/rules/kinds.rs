@@ -99,7 +99,6 @@ fn last_layer_of(property: &str) -> Option<Layer> {
         | "committed entries never change"
         | "state machine safety" => Layer::Commit,
         "the store matches the applied log entries" | "stores agree" => Layer::Store,
-        // The first is shown as "every client gets the right results".
         "every client gets the right results"
         | "results are linearizable"
         | "appends to one key are linearizable"
