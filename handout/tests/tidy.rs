@@ -78,7 +78,10 @@ fn every_former_name_leads_to_a_present_one() {
         ["labs", "tests", "framework/src"].iter().any(|it| path.starts_with(root().join(it)))
     };
     let sources = String::from_iter(all(".rs").into_iter().filter(of_course).map(|(_, text)| text));
-    let longest_part = |pattern: &'static str| pattern.split("{}").max_by_key(|part| part.len()).unwrap();
+    let longest_part = |pattern: &'static str| {
+        // The name of a drawn system is put together from a list.
+        pattern.split("{}").flat_map(|part| part.split(", ")).max_by_key(|part| part.len()).unwrap()
+    };
 
     for (_, name) in renamed::STAGES.iter().chain(renamed::PROPERTIES) {
         assert!(sources.contains(longest_part(name)), "nothing is named `{name}`");
@@ -152,7 +155,7 @@ fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // A lab may consist of several packages.
     let name = |text: &String| text.split("name = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     let labs: Vec<String> = manifests.iter().map(|(_, text)| name(text)).collect();
-    let allowed = ["framework", "relocation", "serde", "im", "tracing"];
+    let allowed = ["framework", "relocation", "renamed", "serde", "im", "tracing"];
     for (path, text) in manifests {
         let dependencies = text.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
         for line in dependencies.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {

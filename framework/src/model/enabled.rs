@@ -86,6 +86,7 @@ pub fn enabled<'a>(
             }
             require(environment.has_crash_left(), Refusal::NoFaultLeft)?;
         }
+        Transition::Stutter => return Err(Refusal::NoHandler),
     }
     require(environment.is_timely(), Refusal::Untimely)
 }

@@ -84,8 +84,7 @@ impl Event {
             Self::Crash { during: None, .. } => Transition::Crash,
             Self::Crash { during: Some(Interrupted { event, before }), .. } => match event.transition() {
                 Transition::Handle(input) => Transition::CrashIn { input, before: *before },
-                // No handler is left to interrupt.
-                crash => crash,
+                Transition::Crash | Transition::CrashIn { .. } | Transition::Stutter => Transition::Stutter,
             },
         }
     }

@@ -247,7 +247,7 @@ impl Local {
         match transition {
             Transition::Handle(input) => self.run_until(address, input, points, None),
             Transition::Crash if self.up => self.crash().map(|()| Applied::default()),
-            Transition::Crash => Ok(Applied::default()),
+            Transition::Crash | Transition::Stutter => Ok(Applied::default()),
             Transition::CrashIn { input, before } => {
                 let (mut handled, input) = match input {
                     Stimulus::Init | Stimulus::Restart if self.up => (self.unstarted(), Stimulus::Init),

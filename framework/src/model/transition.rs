@@ -71,6 +71,8 @@ pub enum Transition<'a> {
         /// The first effect that does not happen any more.
         before: CrashPoint,
     },
+    /// Nothing happens: a crash interrupts a crash. A search numbers the crashes in all events of a node alike, so it tries these too.
+    Stutter,
 }
 
 impl<'a> Transition<'a> {
@@ -78,7 +80,7 @@ impl<'a> Transition<'a> {
     pub fn input(self) -> Option<Stimulus<'a>> {
         match self {
             Self::Handle(input) | Self::CrashIn { input, .. } => Some(input),
-            Self::Crash => None,
+            Self::Crash | Self::Stutter => None,
         }
     }
 }

@@ -95,7 +95,7 @@ pub fn layered() -> TraceFile {
 ///
 /// # Panics
 ///
-/// The result is no trace.
+/// The field makes the trace invalid.
 pub fn with_field(file: &TraceFile, name: &str, value: serde_json::Value) -> TraceFile {
     let mut json = serde_json::json!(file);
     json[name] = value;

@@ -23,6 +23,7 @@ pub(crate) fn of_input(local: u64, transition: Transition<'_>) -> u64 {
     let stimulus = match transition {
         Transition::Handle(stimulus) => stimulus,
         Transition::Crash => return xxh3_64_with_seed(b"crash", local),
+        Transition::Stutter => return xxh3_64_with_seed(b"stutter", local),
         Transition::CrashIn { input, before } => {
             let point = match before {
                 CrashPoint::Persist(number) => number,

@@ -22,7 +22,7 @@ pub(super) struct Safety {
     pub(super) repeats_lazily: bool,
 }
 
-/// What the searches for violations at one pace leave behind, besides the results of the last.
+/// The findings and remarks of the searches for violations at one pace, besides the results of the last.
 #[derive(Default)]
 struct Gathered {
     /// With `keep_going`, the searches before the last one.

@@ -101,7 +101,7 @@ impl Context {
         let replay = self.replay.as_deref()?;
         let (stage, number) = self.place();
         let is_its_stage = match (&replay.origin.stage, &stage) {
-            (Some(stored), Some(name)) => crate::corpus::is_stage(stored, name),
+            (Some(stored), Some(name)) => is_stage(stored, name),
             (stored, name) => stored == name,
         };
         (is_its_stage && number == replay.origin.number).then_some(replay)
@@ -214,4 +214,9 @@ pub(crate) struct StageContext<'a> {
     pub(crate) name: &'a str,
     pub(crate) settings: &'a Settings,
     pub(crate) starts: &'a [State],
+}
+
+/// Whether a file means the stage with this name, which an earlier handout may have called otherwise.
+pub(crate) fn is_stage(stored: &str, name: &str) -> bool {
+    stored == name || renamed::stage(stored) == name
 }

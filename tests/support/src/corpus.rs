@@ -12,7 +12,7 @@ use framework::testing::{CrashPoint, Event};
 use search::{PathCursor, Results, Settings, State, StepOutcome, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::context::StageContext;
+use crate::context::{StageContext, is_stage};
 use crate::failed::Failure;
 
 /// The version of the files; others are ignored.
@@ -101,11 +101,6 @@ pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
         Some(Found { results: results(verdict, trace), start: start.clone() })
     })
-}
-
-/// Whether a file means the stage with this name, which an earlier handout may have called otherwise.
-pub(crate) fn is_stage(stored: &str, name: &str) -> bool {
-    stored == name || renamed::stage(stored) == name
 }
 
 pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {

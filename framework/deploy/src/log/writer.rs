@@ -81,6 +81,7 @@ impl LogWriter {
     }
 
     /// The length of the file.
+    #[expect(clippy::len_without_is_empty, reason = "a log always has its header")]
     pub fn len(&self) -> u64 {
         self.len
     }

@@ -6,11 +6,11 @@ mod stall;
 use std::collections::BTreeSet;
 
 use framework::testing::predicate::Unmet;
+use portable::formulas::in_words;
 
 use super::Model;
 use super::why::Blamed;
 use crate::file::{Happening, MessageId, Step, Timer, TraceFile, Truth, VerdictKind, WrongStep};
-use crate::text::in_words;
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.

@@ -208,6 +208,7 @@ impl Model {
     }
 
     /// The number of steps, which is also the number of the last step.
+    #[expect(clippy::len_without_is_empty, reason = "a trace without steps still has its start")]
     pub fn len(&self) -> usize {
         self.file.steps.len()
     }

@@ -1,9 +1,10 @@
 //! The truth of every predicate at every step.
 
+use portable::formulas::in_words;
+
 use super::Model;
 use crate::file::VerdictKind;
 use crate::file::{BlamedField, PredicateInfo, PredicateKind, TraceFile, Truth};
-use crate::text::in_words;
 
 /// A predicate with its truth in every state.
 #[derive(Clone, Debug, PartialEq, Eq)]

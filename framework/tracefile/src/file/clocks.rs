@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::TraceFile;
-use super::optional::within;
+use super::{TraceFile, within};
 
 /// The largest size of `clocks` in bytes. With the other optional fields, it stays below the limit that readers have for all unknown fields.
 const CLOCKS_MAX: usize = 192 << 10;

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::TraceFile;
-use super::optional::within;
+use super::{TraceFile, within};
 
 /// The largest size of the field in bytes.
 const DISABLED_MAX: usize = 32 << 10;

@@ -4,9 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::optional::within;
 use super::picture::StoredPictures;
-use super::{Mark, Note, Pictures, Start, Step, TraceFile};
+use super::{Mark, Note, Pictures, Start, Step, TraceFile, within};
 
 /// The largest size of the field in bytes.
 const EARLIER_MAX: usize = 128 << 10;

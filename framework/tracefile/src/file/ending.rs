@@ -2,9 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::optional::within;
 use super::picture::bounded;
-use super::{Column, TraceFile, VerdictKind};
+use super::{Column, TraceFile, VerdictKind, within};
 
 /// The largest size of the field in bytes.
 const ENDING_MAX: usize = 32 << 10;

@@ -9,8 +9,7 @@ use std::sync::Arc;
 use framework::testing::Links;
 use serde::{Deserialize, Serialize};
 
-use super::TraceFile;
-use super::optional::within;
+use super::{TraceFile, within};
 
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
 const CODE_MAX: usize = 280 << 10;

@@ -6,8 +6,7 @@ use framework::Address;
 use framework::testing::picture;
 use serde::{Deserialize, Serialize};
 
-use super::TraceFile;
-use super::optional::within;
+use super::{TraceFile, within};
 
 /// The largest size of the field in bytes.
 const LAYERS_MAX: usize = 8 << 10;

@@ -103,6 +103,11 @@ pub struct TraceFile {
     pub optional: Optional,
 }
 
+/// Returns the value of an optional field, unless it has more than `max` bytes.
+fn within<T: Serialize>(max: usize, value: Option<T>) -> Option<T> {
+    value.filter(|value| serde_json::to_vec(value).is_ok_and(|json| json.len() <= max))
+}
+
 /// A predicate of the search, or another one of interest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

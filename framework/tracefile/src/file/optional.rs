@@ -92,8 +92,3 @@ impl Optional {
 fn take<T: DeserializeOwned>(fields: &mut BTreeMap<String, Value>, name: &str) -> Option<T> {
     serde_json::from_value(fields.remove(name)?).ok()
 }
-
-/// Returns the value of a field, unless it has more than `max` bytes.
-pub(super) fn within<T: Serialize>(max: usize, value: Option<T>) -> Option<T> {
-    value.filter(|value| serde_json::to_vec(value).is_ok_and(|json| json.len() <= max))
-}

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use framework::testing::picture;
 use serde::{Deserialize, Serialize};
 
-use super::TraceFile;
-use super::optional::within;
+use super::{TraceFile, within};
 
 /// The largest size of the field in bytes.
 const PICTURE_MAX: usize = 336 << 10;

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::optional::within;
-use super::{PredicateInfo, PredicateKind, TraceFile, Truth};
+use super::{PredicateInfo, PredicateKind, TraceFile, Truth, within};
 
 /// The largest size of the field in bytes.
 const STAGES_MAX: usize = 8 << 10;
