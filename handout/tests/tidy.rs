@@ -96,7 +96,8 @@ fn a_lab_with_a_renamed_property_maps_its_former_name() {
         let own = sources
             .iter()
             .filter(|(path, _)| ["src", "course"].iter().any(|it| path.starts_with(lab.join(it))));
-        let text = String::from_iter(own.map(|(_, text)| text.as_str()));
+        let text =
+            String::from_iter(own.filter_map(|(_, text)| text.split("#[cfg(test)]\nmod tests").next()));
 
         let is_renamed = renamed::PROPERTIES.iter().any(|(_, name)| text.contains(&format!("\"{name}\"")));
         assert!(!is_renamed || text.contains("Some(renamed::in_sentence)"), "{}", lab.display());

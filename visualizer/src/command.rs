@@ -9,10 +9,11 @@ use shell::{Console, ExitCode};
 use crate::student::{choose, submit, update, watch};
 use crate::{explore, export, show};
 
+type Definition = fn() -> Command;
 type Run = fn(&ArgMatches, &mut Console<'_>) -> ExitCode;
 
 /// The definition of each command, and the function that runs it.
-const COMMANDS: &[(fn() -> Command, Run)] = &[
+const COMMANDS: &[(Definition, Run)] = &[
     #[cfg(feature = "student")]
     (watch::definition, watch::run),
     (show::definition, show::run),
