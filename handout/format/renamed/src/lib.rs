@@ -11,9 +11,9 @@ pub fn property(old: &str) -> String {
     look_up(PROPERTIES, old)
 }
 
-/// Returns the name of a stage or of a suite's section.
+/// Returns the name of a stage or of a suite's section. Some stages are named after their goal.
 pub fn stage(old: &str) -> String {
-    look_up(STAGES, old)
+    property(&look_up(STAGES, old))
 }
 
 /// Replaces the names of properties in a sentence: those in backticks, after a colon as in `expected: NAME; but: reason`, and in formulas.
@@ -66,6 +66,8 @@ mod tests {
             property("server1 knows {server2} to be committed"),
             "server1 knows that the configuration {server2} is committed"
         );
+        assert_eq!(stage("server5 hears that its term is over"), "server5 learns of a higher term");
+        assert_eq!(stage("what can follow, also later"), "explore what can follow, also later");
         assert_eq!(property("my lamp stands"), "my lamp stands");
     }
 

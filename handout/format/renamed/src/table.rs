@@ -286,6 +286,7 @@ pub const STAGES: &[(&str, &str)] = &[
     ("random paths {}", "random walks {}"),
     ("whatever {}", "explore whatever {}"),
     ("what can follow", "explore what can follow"),
+    ("what can follow, {}", "explore what can follow, {}"),
     ("what can follow {}", "explore what can follow {}"),
     ("Without a scenario", "Randomized tests"),
     ("Leaders in between", "Leader changes during a reconfiguration"),
