@@ -134,7 +134,7 @@ impl Change {
         self.make(&Slices::of(old.to_vec()), &mut |_, _| None).map(|new| new.joined())
     }
 
-    /// As [`apply`](Self::apply). `read` returns the bytes in a file, whose number and length it gets.
+    /// Returns the new state; `None` if this is not a change of `old`. `read` returns the bytes in a file, whose number and length it gets.
     pub(crate) fn make(
         &self,
         old: &Slices,

@@ -170,7 +170,7 @@ impl Values {
         self.entries.get(id as usize)
     }
 
-    /// The value with a number, or `None` if the number is invalid. The pool must have passed [`check`](Self::check).
+    /// The value with a number, or `None` if the number is invalid. The pool must have passed `check`.
     pub fn value(&self, id: ValueId) -> Option<Value> {
         let all = |ids: &[ValueId]| ids.iter().map(|id| self.value(*id)).collect::<Option<Vec<_>>>();
         Some(match self.entries.get(id as usize)? {

@@ -199,7 +199,7 @@ pub struct Query {
     pub implied_crash: Option<ImpliedCrash>,
     /// Whether its searches for violations try crash points for which a lost message usually stands in.
     has_all_crash_points: bool,
-    /// Whether it also fails if it was [weaker than asked](crate::Omission::is_weakening), or a shared property has nothing to decide.
+    /// Whether it also fails if it was weaker than asked, or a shared property has nothing to decide.
     pub strict: bool,
 
     /// The number of random walks.

@@ -16,7 +16,7 @@ pub enum Conclusion {
     Trapped,
     /// An obligation is open, or holds only up to a limit that the query does not accept.
     Undecided,
-    /// An omission is [suspicious](crate::Omission::is_suspicious), or [weakens](crate::Omission::is_weakening) a strict query.
+    /// An omission is [suspicious](crate::Omission::is_suspicious), or weakens a strict query.
     Vacuous,
     /// Every property holds, apart from the [omissions](crate::Report::omissions).
     Passed,

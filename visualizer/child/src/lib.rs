@@ -65,7 +65,7 @@ impl From<ExitCode> for Ending {
     }
 }
 
-/// As [`answer_with_traces`], for a search.
+/// As `answer_with_traces`, for a search.
 ///
 /// # Errors
 ///

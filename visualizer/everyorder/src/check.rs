@@ -323,7 +323,7 @@ impl Check {
         self.strategy(Strategy::Random, seed)
     }
 
-    /// Takes [guided walks](search::guided). They only sample, so passing needs [`accept_bound`](Self::accept_bound).
+    /// Takes [guided walks](search::Strategy::Guided). They only sample, so passing needs [`accept_bound`](Self::accept_bound).
     pub fn guided(self, seed: u64) -> Self {
         self.strategy(Strategy::Guided, seed)
     }

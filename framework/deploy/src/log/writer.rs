@@ -14,7 +14,7 @@ use crate::record::{Batch, Header};
 
 /// A log file to which batches are added.
 ///
-/// After an error the state of the file is unknown, and nothing more may be written: after a failed [`sync`](Self::sync) the
+/// After an error the state of the file is unknown, and nothing more may be written: after a failed `sync` the
 /// system may have forgotten what it could not save.
 #[derive(Debug)]
 pub struct LogWriter {
@@ -61,7 +61,7 @@ impl LogWriter {
         Ok(log)
     }
 
-    /// Adds a batch, in one write. It survives the end of this process, and after [`sync`](Self::sync) also that of the machine.
+    /// Adds a batch, in one write. It survives the end of this process, and after `sync` also that of the machine.
     ///
     /// # Errors
     ///

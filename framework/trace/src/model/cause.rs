@@ -52,7 +52,7 @@ impl Model {
         }
     }
 
-    /// The step that sent the [copy](Self::copy_delivered) that arrives in a step; 0 if it was there at the start.
+    /// The step that sent the copy that arrives in a step; 0 if it was there at the start.
     pub fn sending_step(&self, step: usize) -> Option<usize> {
         self.copy_delivered(step).map(|flight| flight.sent)
     }

@@ -18,7 +18,7 @@ pub(crate) const UP: &str = "@up";
 pub struct Field {
     /// The node.
     pub node: usize,
-    /// The path: `log[3].term`, or empty for the whole node; or [`TIMERS`], [`DURABLE`], [`UP`].
+    /// The path: `log[3].term`, or empty for the whole node; or [`TIMERS`], `DURABLE`, `UP`.
     pub path: String,
 }
 

@@ -12,7 +12,7 @@
 //! | the events that are possible next, and those that are not | [`pending::messages`], [`pending::timers`] |
 //! | the truth of each predicate | [`Model::predicates`] |
 //! | why a predicate is false | [`why::Why`] |
-//! | where to look for the bug | [`Model::culprit`] |
+//! | where to look for the bug | `Model::culprit` |
 //! | the times of steps, and their leases and waits | [`Model::time`], [`Model::spans`] |
 //! | the nodes side by side | [`Model::picture`] |
 //! | a drawing | [`spacetime`] |

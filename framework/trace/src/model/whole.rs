@@ -100,7 +100,7 @@ impl Model {
         Some(self.stage_title(self.chapter_after(step)?, self.number(step)))
     }
 
-    /// [`chapter_of`](Self::chapter_of) as people see it.
+    /// `chapter_of` as people see it.
     pub fn title_of(&self, step: usize) -> Option<String> {
         Some(self.stage_title(self.chapter_of(step)?, self.number(step.max(1)) - 1))
     }

@@ -72,7 +72,7 @@ impl Layout {
         Self::spaced(model, width, ascii, hide, SPACING_ROUTED, None)
     }
 
-    /// As [`new`](Self::new) or [`apart`](Self::apart). If not all nodes fit, those keep their lanes that take part in the steps nearest
+    /// As [`new`](Self::new), perhaps with more room between the lanes. If not all nodes fit, those keep their lanes that take part in the steps nearest
     /// to one.
     pub fn around(
         model: &Model,
