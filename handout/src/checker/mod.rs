@@ -118,7 +118,7 @@ fn without_student_commands(source: &Tree) -> Result<Tree> {
     let mut tree = source.clone();
     tree.0.retain(|path, _| !path.starts_with("visualizer/src/student/"));
 
-    for path in ["visualizer/src/lib.rs", "visualizer/src/command.rs"] {
+    for path in ["visualizer/src/lib.rs", "visualizer/src/command.rs", "visualizer/src/stored.rs"] {
         let mut lines = source.text(path)?.split_inclusive('\n');
         let mut text = String::new();
         while let Some(line) = lines.next() {
