@@ -145,7 +145,7 @@ pub struct Query {
     /// Traces are real and minimized, but need not be the shortest; of several findings, another may come first. Depths
     /// leave out steps that only send. A spent budget leaves no depth complete, and a missed goal has no nearest state.
     pub reduce: bool,
-    /// Whether it searches again after a failure, ignoring those that it has found, until there is no new one.
+    /// Whether it continues after a failure: it repeats the search, ignoring the known failures, until it finds no more.
     ///
     /// | failure | distinct by | afterwards |
     /// |---|---|---|
