@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Result, bail};
-use format::{Edition, Handout, Selection, hash, is_graded};
+use format::{Edition, Handout, Selection, hash};
 
 use crate::harness;
+use crate::labs::Labs;
 use crate::manifest;
 use crate::markers::Skeleton;
 use crate::plan;
@@ -31,7 +32,6 @@ pub(crate) fn describe(
         let files = tree.0.iter().filter(|(path, _)| wanted(path));
         files.map(|(path, file)| (path.clone(), hash(&file.bytes))).collect()
     };
-    let graded = tree.0.iter().filter(|(path, _)| is_graded(path) && !students(path));
     let labs = manifest::packages(tree)?
         .into_iter()
         .filter_map(|package| package.strip_prefix("labs/").map(str::to_owned))
@@ -45,20 +45,21 @@ pub(crate) fn describe(
             bail!("unknown part {part}: no lab has the suite `tests/part{part}.rs`");
         }
     }
-    let edition = Edition {
-        version,
-        hash: tree.hash(),
-        grading_hash: Tree(graded.map(|(path, file)| (path.clone(), file.clone())).collect()).hash(),
-    };
-    Ok(Handout {
+
+    let mut handout = Handout {
         labs,
         suites: suites.into_iter().map(|suite| suite.name).collect(),
         student_files: hashes(&students),
         course_files: hashes(&|path| !students(path)),
         selection: Some(selection.clone()),
         memory_limit: harness::declared(tree)?,
-        ..Handout::new(edition)
-    })
+        linked: Some(Labs::read(tree)?.linked()),
+        ..Handout::new(Edition { version, hash: tree.hash(), grading_hash: String::new() })
+    };
+    let graded = tree.0.iter().filter(|(path, _)| handout.is_graded(path) && !students(path));
+    let graded = Tree(graded.map(|(path, file)| (path.clone(), file.clone())).collect());
+    handout.edition.grading_hash = graded.hash();
+    Ok(handout)
 }
 
 /// A description tells `cargo lab update` which files are whose.

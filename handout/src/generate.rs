@@ -151,6 +151,9 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
         }
     }
     pages::unlink(&mut tree, &left_out)?;
+    for path in pages::remove_unused_pictures(&mut tree) {
+        left_out.insert(path, "no page of the handout shows it".to_owned());
+    }
     lock::trim(&mut tree)?;
     let version = source.text("handout/VERSION").unwrap_or("0").trim().to_owned();
     if version.is_empty() || version.contains(|c: char| c.is_control() || c == '/') {

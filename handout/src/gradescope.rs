@@ -10,6 +10,7 @@ use crate::archive;
 use crate::console::say;
 use crate::generate;
 use crate::grade::{Exam, Shown};
+use crate::labs::Labs;
 use crate::lock;
 use crate::manifest;
 use crate::tree::Tree;
@@ -110,25 +111,22 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
 
 /// Returns this tool as a workspace of its own: without the labs, their solutions and their bugs.
 fn tool(source: &Tree) -> Result<Tree> {
-    let mut tool = Tree::default();
-    for (path, file) in &source.0 {
-        let wanted =
-            matches!(path.as_str(), "Cargo.toml" | "Cargo.lock" | "rust-toolchain.toml" | "clippy.toml")
-                || path == "handout/Cargo.toml"
-                || path.starts_with("handout/src/")
-                || path.starts_with("framework/portable/")
-                || path.starts_with("framework/relocation/")
-                || path.starts_with("visualizer/shell/")
-                || path.starts_with("visualizer/tools/")
-                || path.starts_with("handout/format/");
-        if wanted {
-            tool.0.insert(path.clone(), file.clone());
-        }
-    }
-    if !tool.0.contains_key("handout/src/main.rs") {
+    let mut tool = source.clone();
+    let is_of_root =
+        |path: &str| matches!(path, "Cargo.toml" | "Cargo.lock" | "rust-toolchain.toml" | "clippy.toml");
+    let Some((folder, _)) = manifest::package_of_program(source, "handout")? else {
         // A course whose repository has no tool of its own, as in tests.
+        tool.0.retain(|path, _| is_of_root(path));
         return Ok(tool);
-    }
+    };
+
+    let labs = Labs::read(source)?;
+    let packages = labs.with_dependencies([folder.as_str()]);
+    let is_compiled = |path: &str| {
+        let mut rests = packages.iter().filter_map(|package| path.strip_prefix(package));
+        rests.any(|rest| rest == "/Cargo.toml" || rest.starts_with("/src/"))
+    };
+    tool.0.retain(|path, _| is_of_root(path) || is_compiled(path));
     manifest::edit(&mut tool)?;
     lock::trim(&mut tool)?;
     Ok(tool)

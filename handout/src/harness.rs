@@ -4,13 +4,21 @@ use anyhow::Result;
 use format::{Handout, MemoryLimit};
 use serde::Deserialize;
 
+use crate::manifest;
 use crate::tree::Tree;
 
 /// Returns the limit that the harness declares in its manifest.
 pub(crate) fn declared(tree: &Tree) -> Result<Option<MemoryLimit>> {
-    let manifest = tree.text("tests/support/Cargo.toml").unwrap_or_default();
-    let manifest: serde_json::Value = toml_edit::de::from_str(manifest)?;
-    Ok(Deserialize::deserialize(&manifest["package"]["metadata"]["handout"]["memory-limit"])?)
+    for package in manifest::packages(tree)? {
+        let manifest: serde_json::Value =
+            toml_edit::de::from_str(tree.text(&format!("{package}/Cargo.toml"))?)?;
+        if let Some(limit) =
+            Deserialize::deserialize(&manifest["package"]["metadata"]["handout"]["memory-limit"])?
+        {
+            return Ok(Some(limit));
+        }
+    }
+    Ok(None)
 }
 
 pub(crate) fn memory_limit(handout: &Tree) -> Result<MemoryLimit> {

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail};
-use format::{Choice, lab_of};
-use toml_edit::{DocumentMut, Item};
+use format::{Choice, folders_around, lab_of};
+use toml_edit::DocumentMut;
 
 use crate::manifest::{self, Suite};
 use crate::markers::{self, Applied};
@@ -24,6 +24,10 @@ pub(crate) struct Package {
     pub(crate) name: String,
     /// The paths that it or its suites compile: other packages, a library elsewhere, and modules in `tests/`.
     needs: Vec<String>,
+    /// The folders of the packages that its library and programs depend on.
+    dependencies: Vec<String>,
+    /// The same for its tests.
+    dev_dependencies: Vec<String>,
 }
 
 /// Returns the manifest of a package as graders compile it. In a handout, lab 4's names the stand-in.
@@ -41,40 +45,54 @@ impl Labs {
         let suites = manifest::suites(tree)?;
         let shared: BTreeMap<_, _> =
             manifest::dependencies_with_paths(&manifest::parse(tree, "Cargo.toml")?).into_iter().collect();
-        let beside_suites: BTreeSet<&str> = tree.0.keys().filter_map(|path| entry_of_tests(path)).collect();
+        let members = manifest::packages(tree)?;
+        let mut beside_suites: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for path in tree.0.keys() {
+            if let Some(entry) = entry_of_tests(path, |folder| members.iter().any(|member| member == folder))
+            {
+                beside_suites.entry(entry).or_default().push(path);
+            }
+        }
+        let code_of = |entries: &BTreeSet<&str>| {
+            public_code(tree, entries.iter().filter_map(|entry| beside_suites.get(entry)).flatten().copied())
+        };
+
         let mut packages = BTreeMap::new();
-        for folder in manifest::packages(tree)? {
+        for folder in members.iter().cloned() {
             let manifest = manifest::parse(tree, &format!("{folder}/Cargo.toml"))?;
             let own = suites.iter().filter(|suite| suite.folder == folder);
-            let mut entries: BTreeSet<&str> = own.filter_map(|suite| entry_of_tests(&suite.source)).collect();
-            let code = public_code(tree, &entries);
-            entries.extend(beside_suites.iter().filter(|entry| {
+            let mut entries: BTreeSet<&str> = own
+                .filter_map(|suite| {
+                    entry_of_tests(&suite.source, |it| members.iter().any(|member| member == it))
+                })
+                .collect();
+            let code = code_of(&entries);
+            entries.extend(beside_suites.keys().filter(|entry| {
                 let name = entry.trim_start_matches("tests/");
                 let is_module =
                     code.contains(&format!("mod {name};")) && !code.contains(&format!("/{name}.rs\"]"));
                 is_module || code.contains(&format!("#[path = \"{name}/"))
             }));
-            let code = public_code(tree, &entries);
+            let code = code_of(&entries);
             let mut needs: Vec<String> = entries.into_iter().map(str::to_owned).collect();
             needs.extend(manifest::library(&folder, &as_graded(tree, &folder)?));
-            for kind in ["dependencies", "dev-dependencies"] {
-                for (name, item) in manifest
-                    .get(kind)
-                    .and_then(Item::as_table_like)
-                    .into_iter()
-                    .flat_map(|table| table.iter())
-                {
-                    // Other dev-dependencies serve the instructors' tests, and may hold solutions.
-                    if kind == "dependencies" || code.contains(&format!("{}::", name.replace('-', "_"))) {
-                        needs.extend(match item.get("path").and_then(Item::as_str) {
-                            Some(path) => manifest::normal(&format!("{folder}/{path}")),
-                            None => shared.get(name).cloned(),
-                        });
-                    }
-                }
-            }
-            let name = manifest["package"]["name"].as_str().unwrap_or(&folder).to_owned();
-            packages.insert(folder, Package { name, needs });
+
+            let ours = |kind: &str| manifest::local_dependencies(&folder, &manifest, kind, &shared);
+            let dependencies = [ours("dependencies"), ours("build-dependencies")].concat();
+            let dev_dependencies = ours("dev-dependencies");
+            // Other dev-dependencies serve the instructors' tests, and may hold solutions.
+            let is_used =
+                |(name, _): &&(String, String)| code.contains(&format!("{}::", name.replace('-', "_")));
+            let used = dependencies.iter().chain(dev_dependencies.iter().filter(is_used));
+            needs.extend(used.map(|(_, folder)| folder.clone()));
+
+            let package = Package {
+                name: manifest["package"]["name"].as_str().unwrap_or(&folder).to_owned(),
+                needs,
+                dependencies: dependencies.into_iter().map(|(_, folder)| folder).collect(),
+                dev_dependencies: dev_dependencies.into_iter().map(|(_, folder)| folder).collect(),
+            };
+            packages.insert(folder, package);
         }
         Ok(Self { suites, packages })
     }
@@ -82,6 +100,39 @@ impl Labs {
     /// Returns the names of all labs.
     pub(crate) fn names(&self) -> BTreeSet<String> {
         self.packages.keys().filter_map(|folder| lab_of(folder)).map(str::to_owned).collect()
+    }
+
+    /// Returns the unit in which a file below `tests/` is handed out: its package, or else its suite or module.
+    pub(crate) fn entry_of_tests<'a>(&self, path: &'a str) -> Option<&'a str> {
+        entry_of_tests(path, |folder| self.packages.contains_key(folder))
+    }
+
+    /// Returns the folders of some packages, and of all that they depend on.
+    pub(crate) fn with_dependencies<'a>(
+        &'a self,
+        folders: impl IntoIterator<Item = &'a str>,
+    ) -> BTreeSet<&'a str> {
+        let mut found = BTreeSet::new();
+        let mut waiting = Vec::from_iter(folders);
+        while let Some(folder) = waiting.pop() {
+            if found.insert(folder)
+                && let Some(package) = self.packages.get(folder)
+            {
+                waiting.extend(package.dependencies.iter().map(String::as_str));
+            }
+        }
+        found
+    }
+
+    /// Returns for each package outside the labs whether the labs' tests link it.
+    pub(crate) fn linked(&self) -> BTreeMap<String, bool> {
+        let has_suite = |folder: &str| self.suites.iter().any(|suite| suite.folder == folder);
+        let tested = self.packages.iter().filter(|(folder, _)| has_suite(folder));
+        let roots = tested.flat_map(|(folder, package)| package.dev_dependencies.iter().chain([folder]));
+        let linked = self.with_dependencies(roots.map(String::as_str));
+
+        let tools = self.packages.keys().filter(|folder| lab_of(folder).is_none());
+        tools.map(|folder| (folder.clone(), linked.contains(folder.as_str()))).collect()
     }
 
     /// Returns the paths that some labs need, directly or not.
@@ -115,17 +166,17 @@ impl Labs {
     }
 }
 
-/// Returns `tests/name` for `tests/name.rs` and for all files in `tests/name/`.
-pub(crate) fn entry_of_tests(path: &str) -> Option<&str> {
+/// Returns the innermost package around a file below `tests/`. Without one, returns `tests/name` for `tests/name.rs` and for all
+/// files in `tests/name/`.
+fn entry_of_tests(path: &str, is_package: impl Fn(&str) -> bool) -> Option<&str> {
     let name = path.strip_prefix("tests/")?.split('/').next()?.trim_end_matches(".rs");
-    Some(&path[.."tests/".len() + name.len()])
+    let package = folders_around(path).find(|folder| is_package(folder));
+    Some(package.unwrap_or(&path[.."tests/".len() + name.len()]))
 }
 
-/// Returns the code of some entries of `tests/` as students get it, without comments.
-fn public_code(tree: &Tree, entries: &BTreeSet<&str>) -> String {
+/// Returns the code of some files as students get it, without comments.
+fn public_code<'a>(tree: &Tree, files: impl Iterator<Item = &'a str>) -> String {
     let mut code = String::new();
-    let files =
-        entries.iter().flat_map(|entry| tree.0.keys().filter(|path| entry_of_tests(path) == Some(*entry)));
     for path in files.filter(|path| path.ends_with(".rs")) {
         let text = tree.text(path).unwrap_or_default();
         let applied = markers::mentions_marker(text).map(|_| markers::apply(path, text));

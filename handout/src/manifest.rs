@@ -1,6 +1,6 @@
 //! Edits manifests, so that they name only what the handout has.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
 use anyhow::{Context, Result, bail};
@@ -98,6 +98,36 @@ pub(crate) fn dependencies_with_paths(root: &DocumentMut) -> Vec<(String, String
         .flat_map(|table| table.iter())
         .filter_map(|(name, item)| Some((name.to_owned(), path(item)?)))
         .collect()
+}
+
+/// Returns the names and folders of a package's dependencies of one kind that lie in the workspace, on any platform. `shared` has
+/// those of the root manifest.
+pub(crate) fn local_dependencies(
+    package: &str,
+    manifest: &DocumentMut,
+    kind: &str,
+    shared: &BTreeMap<String, String>,
+) -> Vec<(String, String)> {
+    let platforms = manifest.get("target").into_iter().flat_map(entries).map(|(_, platform)| platform);
+    let tables = platforms.chain([manifest.as_item()]).filter_map(|parent| parent.get(kind));
+    let folder = |name: &str, item: &Item| match item.get("path").and_then(Item::as_str) {
+        Some(path) => normal(&format!("{package}/{path}")),
+        None => shared.get(name).cloned(),
+    };
+    tables.flat_map(entries).filter_map(|(name, item)| Some((name.to_owned(), folder(name, item)?))).collect()
+}
+
+/// Returns the folder and the name of the package that has a program.
+pub(crate) fn package_of_program(tree: &Tree, program: &str) -> Result<Option<(String, String)>> {
+    for folder in packages(tree)? {
+        let manifest = parse(tree, &format!("{folder}/Cargo.toml"))?;
+        let mut programs = manifest.get("bin").and_then(Item::as_array_of_tables).into_iter().flatten();
+        if programs.any(|target| target.get("name").and_then(Item::as_str) == Some(program)) {
+            let name = manifest["package"]["name"].as_str().unwrap_or(&folder).to_owned();
+            return Ok(Some((folder, name)));
+        }
+    }
+    Ok(None)
 }
 
 /// Edits the manifest of one package; returns the workspace's dependencies that it names.

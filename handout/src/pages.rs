@@ -21,6 +21,20 @@ pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Re
     Ok(())
 }
 
+/// Removes the pictures outside the labs that no page names, and returns their paths.
+pub(crate) fn remove_unused_pictures(tree: &mut Tree) -> Vec<String> {
+    let pages = tree.0.keys().filter(|path| path.ends_with(".md"));
+    let text = String::from_iter(pages.filter_map(|path| tree.text(path).ok()));
+
+    let is_unused = |path: &str| {
+        let name = path.rsplit('/').next().unwrap_or(path);
+        !path.starts_with("labs/")
+            && (name.ends_with(".png") || name.ends_with(".svg"))
+            && !text.contains(name)
+    };
+    tree.0.extract_if(.., |path, _| is_unused(path)).map(|(path, _)| path).collect()
+}
+
 /// Returns a page of the template as it reads in a handout's root. Its links are written to work in the repository.
 pub(crate) fn from_root(text: &str) -> String {
     text.replace("](../../", "](")

@@ -1,11 +1,12 @@
 //! The choice of files for students, with a reason for each file that stays. Files that no rule names stay.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Result, bail};
-use format::{Selection, lab_of};
+use anyhow::{Context, Result, bail};
+use format::{Selection, folders_around, lab_of};
+use serde::Deserialize;
 
-use crate::labs::{Labs, entry_of_tests};
+use crate::labs::Labs;
 use crate::markers;
 use crate::tree::Tree;
 
@@ -32,22 +33,6 @@ const ROOT: [&str; 7] = [
 /// Crates that are handed out whole, except for their own tests and benchmarks.
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
-/// Prefixes of the paths that serve only readers and protocols outside the course.
-const OUTSIDE: [&str; 12] = [
-    "search/asynchronous/",
-    "search/foreign/",
-    "search/isolation/",
-    "search/studies/",
-    "visualizer/everyorder/",
-    "visualizer/screen.svg",
-    "docs/async",
-    "docs/disks.md",
-    "docs/foreign.md",
-    "docs/lecture.png",
-    "docs/library.md",
-    "docs/tutorial.md",
-];
-
 /// The folder of pages and settings for students.
 const TEMPLATE: &str = "handout/template/";
 
@@ -56,6 +41,30 @@ pub(crate) fn part(path: &str) -> Option<u32> {
     let rest = path.strip_prefix("tests/part")?;
     let (number, _) = rest.split_once('/').or_else(|| Some((rest.strip_suffix(".rs")?, "")))?;
     number.parse().ok()
+}
+
+/// The table `[package.metadata.handout]` of a manifest.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+struct Declared {
+    /// Overrides the default of the package's top-level folder: `handout/` stays, and [`CRATES`] are handed out.
+    hand_out: Option<bool>,
+    /// The folders of the package that stay.
+    exclude: Vec<String>,
+}
+
+/// Returns what each manifest of a repository declares, by its folder.
+fn declarations(source: &Tree) -> Result<BTreeMap<String, Declared>> {
+    let mut declared = BTreeMap::new();
+    for (path, folder) in source.0.keys().filter_map(|path| Some((path, path.strip_suffix("/Cargo.toml")?))) {
+        let read = || -> Result<Option<Declared>> {
+            let manifest: serde_json::Value = toml_edit::de::from_str(source.text(path)?)?;
+            Ok(Deserialize::deserialize(&manifest["package"]["metadata"]["handout"])?)
+        };
+        let own = read().with_context(|| format!("cannot read `{path}`"))?;
+        declared.insert(folder.to_owned(), own.unwrap_or_default());
+    }
+    Ok(declared)
 }
 
 /// The rules for one selection of labs and parts.
@@ -68,6 +77,8 @@ pub(crate) struct Plan {
     needed: BTreeSet<String>,
     /// The paths that any lab needs.
     used: BTreeSet<String>,
+    /// What each manifest declares, by its folder.
+    declared: BTreeMap<String, Declared>,
 }
 
 impl Plan {
@@ -88,7 +99,8 @@ impl Plan {
         }
         let chosen = selection.labs.as_ref().map(|chosen| labs.with_prerequisites(chosen)).transpose()?;
         let (needed, used) = (labs.needs(chosen.as_ref().unwrap_or(&all)), labs.needs(&all));
-        Ok(Self { labs, selection: Selection { labs: chosen, parts: selection.parts.clone() }, needed, used })
+        let selection = Selection { labs: chosen, parts: selection.parts.clone() };
+        Ok(Self { labs, selection, needed, used, declared: declarations(source)? })
     }
 
     /// Returns the part that a page is about: `docs/part3.md` has 3 in a lab with the suite `part3`.
@@ -111,20 +123,30 @@ impl Plan {
         if pieces.iter().any(|piece| hidden(piece)) {
             return Fate::LeftOut("hidden files stay");
         }
-        if OUTSIDE.iter().any(|prefix| path.starts_with(prefix)) {
-            return Fate::LeftOut("only for protocols outside the course");
+
+        let package = folders_around(path).find_map(|folder| self.declared.get_key_value(folder));
+        if let Some((folder, declared)) = package {
+            let is_excluded = |inner: &String| path.starts_with(&format!("{folder}/{inner}/"));
+            if declared.hand_out == Some(false) || declared.exclude.iter().any(is_excluded) {
+                return Fate::LeftOut("its manifest says that it stays");
+            }
+            if CRATES.contains(&pieces[0]) && !self.labs.packages.contains_key(folder) {
+                return Fate::LeftOut("its package is not a member of the workspace");
+            }
         }
+        let is_offered = package.is_some_and(|(_, declared)| declared.hand_out == Some(true));
+
         let copied = Fate::Copied(path.to_owned());
         let without = |part: u32| selection.parts.as_ref().is_some_and(|parts| !parts.0.contains(&part));
         let selected = |lab: &str| selection.labs.as_ref().is_none_or(|labs| labs.contains(lab));
         let has_tests = |pieces: &[&str]| pieces.iter().any(|piece| matches!(*piece, "tests" | "benches"));
         let is_package = |folder: &str| self.labs.packages.contains_key(folder);
-        let entry = entry_of_tests(path).unwrap_or_default();
+        let entry = self.labs.entry_of_tests(path).unwrap_or_default();
         match pieces.as_slice() {
             [file] if ROOT.contains(file) => copied,
             [_] => Fate::LeftOut("pages and settings of the maintainers stay"),
             [".cargo", "config.toml"] => copied,
-            [root, rest @ ..] if CRATES.contains(root) => {
+            [root, rest @ ..] if CRATES.contains(root) || *root == "handout" && is_offered => {
                 if has_tests(rest) {
                     Fate::LeftOut("tests and benchmarks of the checker stay")
                 } else {
@@ -132,7 +154,7 @@ impl Plan {
                 }
             }
             // Pages for instructors and maintainers are marked in their first line.
-            ["docs", ..] | ["handout", "format", ..] => copied,
+            ["docs", ..] => copied,
             ["labs", file] if file.ends_with(".toml") => copied,
             ["labs", lab, ..] if !selected(lab) => Fate::LeftOut("the lab was not selected"),
             ["labs", lab, "docs", page] if self.part_of_page(lab, page).is_some_and(without) => {
@@ -147,10 +169,6 @@ impl Plan {
                 Fate::LeftOut("a lab hands out its manifest, pages, src, course, driver and docs")
             }
             ["tests", "README.md" | "points.toml"] => copied,
-            ["tests", "support", "tests" | "benches" | "fixture", ..] => {
-                Fate::LeftOut("tests of the harness stay")
-            }
-            ["tests", "support", ..] => copied,
             ["tests", rest @ ..]
                 if !self.used.contains(entry)
                     || has_tests(rest)
@@ -247,8 +265,8 @@ mod tests {
         search/benches/states.rs                out: tests and benchmarks of the checker stay
         search/models/tests/counts.rs           out: tests and benchmarks of the checker stay
         visualizer/src/snapshots/a.snap         → visualizer/src/snapshots/a.snap
-        search/studies/Cargo.toml               out: only for protocols outside the course
-        visualizer/everyorder/src/lib.rs        out: only for protocols outside the course
+        search/studies/Cargo.toml               out: its package is not a member of the workspace
+        visualizer/everyorder/src/lib.rs        out: its manifest says that it stays
         labs/clippy.toml                        → labs/clippy.toml
         labs/pingpong/src/server.rs             → labs/pingpong/src/server.rs
         labs/pingpong/src/server.stub.rs        out: a skeleton file, handed out under the name of its solution
@@ -269,8 +287,8 @@ mod tests {
         tests/synod.rs                          out: the lab was not selected
         tests/paxos/runs.rs                     out: the lab was not selected
         tests/support/src/lib.rs                → tests/support/src/lib.rs
-        tests/support/tests/self.rs             out: tests of the harness stay
-        tests/support/fixture/main.rs           out: tests of the harness stay
+        tests/support/tests/self.rs             out: only suites and their harness are handed out
+        tests/support/fixture/main.rs           out: its manifest says that it stays
         tests/raftkit/src/lib.rs                → tests/raftkit/src/lib.rs
         tests/designs/src/lib.rs                out: only suites and their harness are handed out
         handout/src/plan.rs                     out: not part of a handout

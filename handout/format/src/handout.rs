@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::choice::Choice;
 use crate::graded::other_layout;
 use crate::hash::hash;
+use crate::paths::folders_around;
 use crate::vendor::without_vendored;
 
 /// The version of the format. Files with a higher one are refused.
@@ -37,6 +38,9 @@ pub struct Handout {
     /// The limit that the grader has to set for the test harness. Older handouts do not say it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory_limit: Option<MemoryLimit>,
+    /// Whether the suites link each package outside the labs, by its folder. Older handouts do not say it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub linked: Option<BTreeMap<String, bool>>,
 }
 
 /// The kind of memory that tests fit their searches to.
@@ -57,7 +61,7 @@ pub struct Edition {
     pub version: String,
     /// A hash of all files but `HANDOUT.json` and vendored dependencies.
     pub hash: String,
-    /// A hash of the files that decide on points: see [`is_graded`]. Equal hashes grade equally.
+    /// A hash of the files that decide on points: see [`Handout::is_graded`]. Equal hashes grade equally.
     pub grading_hash: String,
 }
 
@@ -118,15 +122,6 @@ pub enum HandoutError {
     Newer(u32),
 }
 
-/// Returns whether a file of the course decides on points. Pages, settings of editors and the viewer do not.
-pub fn is_graded(path: &str) -> bool {
-    let ignored = ["visualizer/", ".vscode/", ".github/", ".cargo/"];
-    !path.ends_with(".md")
-        && !ignored.iter().any(|start| path.starts_with(start))
-        && !matches!(path, ".gitattributes" | ".gitignore" | "LICENSE" | "rustfmt.toml" | Handout::ORIGINALS)
-        && !is_own_test(path)
-}
-
 /// Returns whether a file is a place for students' own tests: theirs to edit, and not graded.
 pub(crate) fn is_own_test(path: &str) -> bool {
     path.starts_with("labs/") && path.split('/').nth(2) == Some("examples")
@@ -185,6 +180,19 @@ impl Handout {
     /// None: the type has nothing that JSON cannot express.
     pub fn to_json(&self) -> serde_json::Result<String> {
         Ok(serde_json::to_string_pretty(self)? + "\n")
+    }
+
+    /// Returns whether a file of the course decides on points. Pages, settings of editors and packages that no suite links do not.
+    pub fn is_graded(&self, path: &str) -> bool {
+        let is_linked = match &self.linked {
+            Some(linked) => folders_around(path).find_map(|folder| linked.get(folder)).is_none_or(|is| *is),
+            None => !path.starts_with("visualizer/"),
+        };
+        let is_setting = [".vscode/", ".github/", ".cargo/"].iter().any(|start| path.starts_with(start))
+            || matches!(path, ".gitattributes" | ".gitignore" | "rustfmt.toml");
+        let is_text = path.ends_with(".md") || path.rsplit('/').next() == Some("LICENSE");
+
+        is_linked && !is_setting && !is_text && path != Self::ORIGINALS && !is_own_test(path)
     }
 
     /// Returns whether students may write a file: a skeleton, or a new source file of a lab. Graders take nothing else.

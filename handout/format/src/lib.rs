@@ -29,10 +29,10 @@ mod vendor;
 
 pub use choice::Choice;
 pub use graded::{Files, GradedTree, declared_modules, lab_of, other_layout, stubs};
-pub use handout::{Edition, Handout, HandoutError, MemoryLimit, Parts, Selection, is_graded};
+pub use handout::{Edition, Handout, HandoutError, MemoryLimit, Parts, Selection};
 pub use hash::{hash, hash_files};
 pub use markup::escaped;
-pub use paths::{paths_below, remove_empty_folders};
+pub use paths::{folders_around, paths_below, remove_empty_folders};
 pub use results::{Header, Judgement, Kind, Line, Results, StageRecord, TestRecord, VERSION};
 pub use submission::{LastRun, SubmissionInfo};
 pub use technique::Technique;

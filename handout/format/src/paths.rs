@@ -41,3 +41,8 @@ pub fn remove_empty_folders(copy: &Path, path: &str) {
         }
     }
 }
+
+/// Returns the folders around a path with slashes, from the innermost: `a/b` and `a` for `a/b/c`.
+pub fn folders_around(path: &str) -> impl Iterator<Item = &str> {
+    path.rmatch_indices('/').map(|(at, _)| &path[..at])
+}

@@ -114,9 +114,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     report.step("the skeleton compiles without warnings, offline, with its lock file", || {
         skeleton::compiles(&cargo)
     });
-    report.step("`cargo lab` reuses the build of the tests", || {
-        shared::compiled_once(&cargo, &manifest::packages(&handout.tree)?)
-    });
+    report.step("`cargo lab` reuses the build of the tests", || shared::compiled_once(&cargo));
     report.step("the skeleton is formatted", || skeleton::is_formatted(&cargo));
 
     if options.extent == Extent::Whole {

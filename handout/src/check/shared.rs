@@ -8,19 +8,12 @@ use anyhow::{Result, bail};
 use crate::cargo::Cargo;
 use crate::console::count;
 
-/// The package of the `lab` command.
-const COMMAND: &str = "visualizer/lab";
-
 /// Checks that tests and the `lab` command need the same features of the crates that they share.
 ///
 /// # Errors
 ///
 /// A crate would be compiled again, and what depends on it.
-pub(super) fn compiled_once(cargo: &Cargo, packages: &[String]) -> Result<String> {
-    if !packages.iter().any(|package| package == COMMAND) {
-        // A course without it, as in tests.
-        return Ok("this course lacks the command".to_owned());
-    }
+pub(super) fn compiled_once(cargo: &Cargo) -> Result<String> {
     let of_tests = crates(cargo, "normal,build,dev")?;
     let all = crates(cargo, "normal,build")?;
     let again: Vec<String> = all.difference(&of_tests).cloned().collect();
@@ -83,7 +76,7 @@ mod tests {
         );
         let cargo = Cargo::new(dir.path()).offline();
         assert!(cargo.run(&["generate-lockfile"]).unwrap().success());
-        compiled_once(&cargo, &[COMMAND.to_owned()]).map_err(|error| {
+        compiled_once(&cargo).map_err(|error| {
             anyhow::anyhow!(error.to_string().replace(&*dir.path().to_string_lossy(), "DIR"))
         })
     }

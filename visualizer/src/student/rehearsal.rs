@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
-use format::{Files, GradedTree, Handout, is_graded, lab_of};
+use format::{Files, GradedTree, Handout, lab_of};
 
 /// The folder of the graded tree and of its build, in the student's copy.
 pub(super) const FOLDER: &str = "target/submit";
@@ -48,7 +48,7 @@ pub(super) fn compile(
     }
     tree.apply(&mut files, |bytes| bytes);
     let mut cargo = shell::cargo::command(root);
-    if is_tidy && equals_copy(root, &files, tree) {
+    if is_tidy && equals_copy(root, handout, &files, tree) {
         // The student's test runs have built this already.
         cargo.args(["test", "--no-run"]);
     } else {
@@ -79,7 +79,7 @@ fn suites<'a>(handout: &'a Handout, files: &Files, tree: &GradedTree) -> Vec<&'a
 }
 
 /// Returns whether the compiler would read the same in the copy as in the graded tree.
-fn equals_copy(root: &Path, files: &Files, tree: &GradedTree) -> bool {
+fn equals_copy(root: &Path, handout: &Handout, files: &Files, tree: &GradedTree) -> bool {
     let reads_other_files = |bytes: &Vec<u8>| {
         let text = portable::decode(bytes);
         ["include!", "include_str!", "include_bytes!", "#[path"].iter().any(|word| text.contains(word))
@@ -91,7 +91,7 @@ fn equals_copy(root: &Path, files: &Files, tree: &GradedTree) -> bool {
     };
     !tree.taken.values().any(reads_other_files)
         && !tree.removed.iter().any(|path| root.join(path).exists())
-        && files.iter().filter(|(path, _)| is_graded(path)).all(is_same)
+        && files.iter().filter(|(path, _)| handout.is_graded(path)).all(is_same)
 }
 
 /// Writes the graded tree. Unchanged files outside the labs keep their dates, so cargo checks them only once.

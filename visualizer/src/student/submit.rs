@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use format::{Files, GradedTree, Handout, HandoutError, LastRun, Results, SubmissionInfo, is_graded};
+use format::{Files, GradedTree, Handout, HandoutError, LastRun, Results, SubmissionInfo};
 use portable::output;
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::{bytes, counted};
@@ -252,7 +252,9 @@ impl Submission {
             return Err(SubmitError::Large);
         }
         // Cargo may touch the lock file, and a deleted file is back for the graders.
-        for path in handout.course_files.keys().filter(|path| is_graded(path) && *path != "Cargo.lock") {
+        for path in
+            handout.course_files.keys().filter(|path| handout.is_graded(path) && *path != "Cargo.lock")
+        {
             submission.files.extend(fs::read(root.join(path)).ok().map(|bytes| (path.clone(), bytes)));
         }
         Ok(submission)

@@ -1,6 +1,6 @@
 //! Plans an update: a step for each file of a copy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,7 @@ use portable::output;
 
 use super::news::{CHANGES, news};
 use super::{Dependencies, Files, NewFile, UpdateError, at, write};
-use crate::handout::{Handout, is_filled_in, is_graded, original};
+use crate::handout::{Handout, is_filled_in, original};
 use crate::hash::hash;
 use crate::paths::{paths_below, remove_empty_folders};
 use crate::vendor::{self, SETTINGS, VENDORED};
@@ -16,6 +16,9 @@ use crate::vendor::{self, SETTINGS, VENDORED};
 /// The folder that keeps replaced files which the student had changed, and new skeletons of files that the student has changed.
 /// It is hidden, so that graders do not take it for a second copy of a lab.
 const ASIDE: &str = ".set-aside";
+
+/// The most files that a report names one by one.
+const NAMED_FILES: usize = 3;
 
 /// A step for one file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +44,7 @@ pub(super) struct Plan {
     /// The student's declarations of modules that stay in files of the course.
     kept: BTreeMap<String, String>,
     /// Files that decide on points and differ between the versions; `None` if grading stays the same.
-    grading: Option<Vec<String>>,
+    grading: Option<BTreeSet<String>>,
     /// Labs that the new version lacks.
     without: Vec<String>,
     /// The news of versions that this copy did not have, in lines.
@@ -56,15 +59,12 @@ impl Plan {
         files: &Files,
         kept: BTreeMap<String, String>,
     ) -> Result<Self, UpdateError> {
-        let both = old.course_files.keys().chain(new.course_files.keys());
+        let graded = [old, new]
+            .into_iter()
+            .flat_map(|handout| handout.course_files.keys().filter(|path| handout.is_graded(path)));
         let differs = |path: &&String| old.course_files.get(*path) != new.course_files.get(*path);
-        let grading = (old.edition.grading_hash != new.edition.grading_hash).then(|| {
-            let mut grading: Vec<String> =
-                both.filter(|path| is_graded(path)).filter(differs).cloned().collect();
-            grading.sort();
-            grading.dedup();
-            grading
-        });
+        let grading = (old.edition.grading_hash != new.edition.grading_hash)
+            .then(|| graded.filter(differs).cloned().collect());
         let old_changes = portable::read_lossy(copy.join(CHANGES)).ok();
         let news = files
             .get(CHANGES)
@@ -176,11 +176,25 @@ impl Plan {
         }));
         lines.extend(self.news.iter().cloned());
         lines.push(match &self.grading {
-            Some(files) => format!("GRADING CHANGES: {}", files.join(", ")),
+            Some(files) => format!("GRADING CHANGES: {}", summary(files)),
             None => "grading does not change".to_owned(),
         });
         lines
     }
+}
+
+/// Names a few files one by one, and more of them by their number and their top folders.
+fn summary(files: &BTreeSet<String>) -> String {
+    if files.len() <= NAMED_FILES {
+        return Vec::from_iter(files.iter().map(String::as_str)).join(", ");
+    }
+
+    let places = BTreeSet::from_iter(files.iter().map(|path| match path.split_once('/') {
+        Some(("labs", rest)) if let Some((lab, _)) = rest.split_once('/') => format!("labs/{lab}/"),
+        Some((top, _)) => format!("{top}/"),
+        None => path.clone(),
+    }));
+    format!("{} files, in {}", files.len(), Vec::from_iter(places).join(", "))
 }
 
 fn steps(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Result<Vec<Step>, UpdateError> {

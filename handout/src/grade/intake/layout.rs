@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail, ensure};
-use format::{Edition, Files, Handout, SubmissionInfo, declared_modules, is_graded, lab_of, other_layout};
+use format::{Edition, Files, Handout, SubmissionInfo, declared_modules, lab_of, other_layout};
 
 use super::label::without_counter;
 use super::node::{Node, is_clutter};
@@ -266,10 +266,12 @@ impl<'a> Reader<'a> {
         let is_lab = |name: &str| self.course.handout.labs.iter().any(|lab| lab == name);
         let in_labs =
             pieces.windows(3).any(|three| three[0] == "labs" && (three[2] == "src" || is_lab(three[1])));
-        !in_labs
-            && !pieces
-                .iter()
-                .any(|piece| ["framework", "search", "visualizer", "tests", "format"].contains(piece))
+        // A copy of any handout, so not only the folders of this one.
+        let in_tools = pieces
+            .iter()
+            .any(|piece| ["framework", "search", "visualizer", "tests", "format"].contains(piece))
+            || pieces.windows(2).any(|two| matches!(two, ["handout", "student" | "viewer"]));
+        !in_labs && !in_tools
     }
 
     fn read(&mut self, path: &str, inside: &str) -> Result<Vec<u8>> {
@@ -445,12 +447,12 @@ impl<'a> Reader<'a> {
                 if has_root
                     && inside.starts_with("labs/")
                     && inside.ends_with(".rs")
-                    && is_graded(&inside)
+                    && handout.is_graded(&inside)
                     && self.in_a_lab(&inside).is_none()
                 {
                     project.files.insert(inside, Vec::new());
                 }
-            } else if is_graded(&inside)
+            } else if handout.is_graded(&inside)
                 && inside != "Cargo.lock"
                 && let Ok(bytes) = node.source(path)
             {

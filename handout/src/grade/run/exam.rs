@@ -5,14 +5,14 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
-use format::{Files, GradedTree, Handout, is_graded, lab_of};
+use format::{Files, GradedTree, Handout, lab_of};
 
 use crate::console::note;
 use crate::generate;
 use crate::grade::folder::Folder;
 use crate::grade::intake::Course;
 use crate::grade::settings::Settings;
-use crate::labs::{Labs, entry_of_tests};
+use crate::labs::Labs;
 use crate::manifest::{self, Suite};
 use crate::sandbox::Backend;
 use crate::tree::{File, Tree};
@@ -95,8 +95,8 @@ impl Exam {
     /// That includes the skeletons, since one is graded in place of a missing file.
     pub(crate) fn suite_hash(&self, suite: &Suite) -> Result<String> {
         let whole = self.with_hidden(&self.tree);
-        let own = entry_of_tests(&suite.source);
-        let sources = whole.0.iter().filter(|(path, _)| entry_of_tests(path) == own);
+        let own = self.labs.entry_of_tests(&suite.source);
+        let sources = whole.0.iter().filter(|(path, _)| self.labs.entry_of_tests(path) == own);
         let code = String::from_iter(sources.map(|(_, file)| portable::decode(&file.bytes)));
 
         let of_own_lab = self.labs.needs(&lab_of(&suite.folder).map(str::to_owned).into_iter().collect());
@@ -104,19 +104,19 @@ impl Exam {
         others.extend(
             manifest::suites(&whole)?
                 .iter()
-                .filter_map(|other| entry_of_tests(&other.source))
+                .filter_map(|other| self.labs.entry_of_tests(&other.source))
                 .map(str::to_owned),
         );
         others.retain(|entry| {
-            let name = entry.trim_start_matches("tests/");
+            let name = entry.rsplit('/').next().unwrap_or(entry);
             let uses =
                 [format!("mod {name};"), format!("{name}/"), format!("{name}.rs\""), format!("use {name}::")];
             Some(&**entry) != own && !uses.iter().any(|text| code.contains(text))
         });
 
         let matters = |path: &str| {
-            let is_of_others = entry_of_tests(path).is_some_and(|entry| others.contains(entry));
-            is_graded(path) && path != Handout::FILE && !is_of_others
+            let is_of_others = self.labs.entry_of_tests(path).is_some_and(|entry| others.contains(entry));
+            self.handout.is_graded(path) && path != Handout::FILE && !is_of_others
         };
         let hashes = [&self.tree, &whole].map(|tree| {
             let files = tree.0.iter().filter(|(path, _)| matters(path));
@@ -280,6 +280,8 @@ mod tests {
             ("tests/support/src/lib.rs", "clientserver part2 part3"),
             ("search/src/lib.rs", "clientserver part2 part3"),
             ("labs/raft/src/client.rs", "clientserver part2 part3"),
+            ("visualizer/explainer/src/lib.rs", "clientserver part2 part3"),
+            ("visualizer/src/lib.rs", ""),
             ("labs/raft/README.md", ""),
             ("HANDOUT.json", ""),
         ] {

@@ -18,7 +18,7 @@ use crate::grade::run::{Setup, Tester};
 use crate::grade::store::grades::{Conditions, Tests, Worth};
 use crate::grade::store::stored;
 use crate::harness;
-use crate::manifest::Suite;
+use crate::manifest::{self, Suite};
 use crate::results::{self, Record};
 use crate::sandbox::jail::{self, Limits};
 use crate::sandbox::{self, Backend};
@@ -50,7 +50,7 @@ pub(crate) fn sandbox(setup: Setup<'_>) -> Result<Box<dyn Tester + '_>> {
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
         "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites,
-        "isolation": backend.describe(), "selection": selection(exam),
+        "isolation": backend.describe(), "selection": selection(exam)?,
     });
     let file = scratch.join("prepared.json");
     let (lab, reader) = (scratch.join("lab"), scratch.join("coverage"));
@@ -101,14 +101,14 @@ fn slots(setup: Setup<'_>, backend: &Backend) -> Result<Vec<Slot>> {
     let place = scratch.join(CLEAN);
     exam.tree.sync(&place, &|_| false)?;
     let tools = Tools::find(&place)?;
-    dependencies::fetch(&place, &selection(exam))?;
+    dependencies::fetch(&place, &selection(exam)?)?;
 
     let Conditions { memory_mib, compile_memory_mib, suite_seconds, seed, .. } = *conditions;
     // The harness of handouts before 2026.6 fits its searches to a quarter of the address space, and knows of no other limit.
     let is_old = harness::memory_limit(&exam.tree)? == format::MemoryLimit::AddressSpace;
     let settings = Settings {
         tools,
-        selection: selection(exam),
+        selection: selection(exam)?,
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
             process_mib: memory_mib / 4 * 3,
@@ -137,23 +137,24 @@ fn slots(setup: Setup<'_>, backend: &Backend) -> Result<Vec<Slot>> {
         .collect()
 }
 
-fn has_viewer(exam: &Exam) -> bool {
-    exam.tree.0.contains_key("visualizer/Cargo.toml")
+/// Returns the name of the package with the program `viewer`, which differs between handouts.
+fn viewer(exam: &Exam) -> Result<Option<String>> {
+    Ok(manifest::package_of_program(&exam.tree, "viewer")?.map(|(_, name)| name))
 }
 
 /// Selects the same packages whichever suites are graded, so that a replay or another suite reuses the build.
-fn selection(exam: &Exam) -> Vec<String> {
-    cargo::selection(
-        exam.public.iter().chain(&exam.suites),
-        if has_viewer(exam) { &["visualizer"] } else { &[] },
-    )
+fn selection(exam: &Exam) -> Result<Vec<String>> {
+    let viewer = viewer(exam)?;
+    Ok(cargo::selection(exam.public.iter().chain(&exam.suites), viewer.as_deref().as_slice()))
 }
 
 /// Compiles the handout's own `lab`, if the handout has it. Without it traces have no pages.
 fn build_lab(first: &Slot, exam: &Exam, lab: &Path) -> Result<()> {
     let _not_there = fs::remove_file(lab);
     let graded = exam.public.iter().find(|public| exam.suites.iter().any(|suite| suite.name == public.name));
-    if let Some(suite) = graded.or(exam.public.first()).filter(|_| has_viewer(exam)) {
+    if let Some(suite) = graded.or(exam.public.first())
+        && viewer(exam)?.is_some()
+    {
         note("  the engine and the viewer");
         first.set(&exam.tree)?;
         if let Err(error) = first.build_lab(suite, lab, &mut budget()) {
