@@ -1,35 +1,31 @@
-//! The commands of the viewer and of students.
+//! The commands of the viewer.
 
+use std::convert::identity;
 use std::ffi::OsString;
 
 use clap::{ArgMatches, Command};
+use lab::Subcommand;
 use shell::{Console, ExitCode};
 
-#[cfg(feature = "student")]
-use crate::student::{choose, submit, update, watch};
+use crate::show::Migration;
 use crate::{explore, export, show};
 
-type Definition = fn() -> Command;
-type Run = fn(&ArgMatches, &mut Console<'_>) -> ExitCode;
+type Run = fn(&ArgMatches, Migration, &mut Console<'_>) -> ExitCode;
 
-/// The definition of each command, and the function that runs it.
-const COMMANDS: &[(Definition, Run)] = &[
-    #[cfg(feature = "student")]
-    (watch::definition, watch::run),
+const COMMANDS: [Subcommand<Run>; 4] = [
     (show::definition, show::run),
     (export::definition, export::run),
     (explore::explore_definition, point_to_labs),
     (explore::replay_definition, explore::run_replay),
-    #[cfg(feature = "student")]
-    (submit::definition, submit::run),
-    #[cfg(feature = "student")]
-    (update::definition, update::run),
-    #[cfg(feature = "student")]
-    (choose::definition, choose::run),
 ];
 
 /// Runs the command that the first argument names.
 pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    run_migrating(args, identity, console)
+}
+
+/// Like [`run`], but passes each trace that it opens through `migrate`.
+pub fn run_migrating(args: &[OsString], migrate: Migration, console: &mut Console<'_>) -> ExitCode {
     // The arguments after the name of the lab belong to its driver, which knows all options.
     if let [word, lab, rest @ ..] = args
         && word == "explore"
@@ -37,31 +33,18 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     {
         return explore::run_explore(lab, rest, console);
     }
-    let matches = match shell::parse(&mut definition(), args) {
-        Ok(matches) => matches,
-        Err(error) => return console.clap(&error),
-    };
-    let (name, matches) = matches.subcommand().expect("a command is required");
-    let (_, run) =
-        COMMANDS.iter().find(|(definition, _)| definition().get_name() == name).expect("it is in the table");
-    run(matches, console)
+    lab::run_subcommand(&COMMANDS, args, console, |run, matches, console| run(matches, migrate, console))
 }
 
 /// Answers an `explore` without a lab.
-fn point_to_labs(_: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
+fn point_to_labs(_: &ArgMatches, _: Migration, console: &mut Console<'_>) -> ExitCode {
     console.error("name the lab first: `cargo lab explore <lab> [options]`; `cargo lab list` lists them");
     ExitCode::Usage
 }
 
 /// The command line of these commands.
 pub fn definition() -> Command {
-    Command::new("lab")
-        .bin_name(shell::program())
-        .no_binary_name(true)
-        .max_term_width(100)
-        .subcommand_required(true)
-        .arg_required_else_help(true)
-        .subcommands(COMMANDS.iter().map(|(definition, _)| definition()))
+    lab::with_subcommands(&COMMANDS)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use shell::{Console, ExitCode};
 
 use crate::live::{BRANCH_NOTE, Supervised};
 use crate::session::{Opened, explore, replay, replay_around};
-use crate::show;
+use crate::show::{self, Migration};
 
 /// The command line of `explore` as far as this program knows it: the driver of the lab knows the rest.
 pub(crate) fn explore_definition() -> Command {
@@ -70,20 +70,10 @@ fn split(args: &[OsString]) -> (Vec<OsString>, Vec<String>) {
 }
 
 /// Runs a saved trace again with the code of its lab.
-pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
-    let path = match console.choose_trace(matches.get_one("file")) {
-        Ok(path) => path,
-        Err((code, problem)) => {
-            console.error(problem);
-            return code;
-        }
-    };
-    let trace = match crate::stored::load(&console.trace_file(&path)) {
-        Ok(trace) => trace,
-        Err(error) => {
-            console.error(error);
-            return ExitCode::BadFile;
-        }
+pub(crate) fn run_replay(matches: &ArgMatches, migrate: Migration, console: &mut Console<'_>) -> ExitCode {
+    let (path, trace) = match show::open(matches, migrate, console) {
+        Ok(opened) => opened,
+        Err(code) => return code,
     };
     let program = shell::program();
     let file = shell::quoted(&path.display().to_string());

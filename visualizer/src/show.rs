@@ -77,21 +77,31 @@ pub(crate) fn with_view_options(command: Command) -> Command {
         ))
 }
 
+/// Brings a trace of an earlier release up to date, beyond what its format requires.
+pub type Migration = fn(TraceFile) -> TraceFile;
+
+/// Reads the trace that the arguments name, and returns it with its path. The error is the exit code; the reason has been printed.
+pub(crate) fn open(
+    matches: &ArgMatches,
+    migrate: Migration,
+    console: &mut Console<'_>,
+) -> Result<(PathBuf, TraceFile), ExitCode> {
+    let path = console.choose_trace(matches.get_one("file")).map_err(|(code, problem)| {
+        console.error(problem);
+        code
+    })?;
+    let trace = TraceFile::load(&console.trace_file(&path)).map_err(|error| {
+        console.error(error);
+        ExitCode::BadFile
+    })?;
+    Ok((path, migrate(trace)))
+}
+
 /// Shows a trace.
-pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
-    let path = match console.choose_trace(matches.get_one("file")) {
-        Ok(path) => path,
-        Err((code, problem)) => {
-            console.error(problem);
-            return code;
-        }
-    };
-    let trace = match crate::stored::load(&console.trace_file(&path)) {
-        Ok(trace) => trace,
-        Err(error) => {
-            console.error(error);
-            return ExitCode::BadFile;
-        }
+pub(crate) fn run(matches: &ArgMatches, migrate: Migration, console: &mut Console<'_>) -> ExitCode {
+    let (path, trace) = match open(matches, migrate, console) {
+        Ok(opened) => opened,
+        Err(code) => return code,
     };
     if !matches.get_flag("plain") && (!console.terminal || is_dumb()) {
         if matches.contains_id("step") {

@@ -28,7 +28,7 @@ fn lab_with(workspace: &str, library: &str, driver: &str, args: &[&str]) -> (i32
         std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("the folder can be made");
         std::fs::write(path, text).expect("the file can be written");
     }
-    let Output { status, stdout, stderr } = Command::new(env!("CARGO_BIN_EXE_viewer"))
+    let Output { status, stdout, stderr } = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"))
         .args(args)
         .current_dir(here)
         .env_remove("CARGO_TARGET_DIR")

@@ -16,7 +16,7 @@ fn workspace(name: &str) -> PathBuf {
 }
 
 fn run(here: &Path, args: &[&str]) -> (i32, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"));
     command.env("LAB_DRIVER", programs::hostile_lab()).args(args).current_dir(here);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let Output { status, stdout, stderr } = command.output().expect("the program was built");

@@ -37,8 +37,11 @@ macro_rules! page {
 /// The trace of the demo.
 fn demo(page: &Page) -> TraceFile {
     let path = page.folder().join("demo.json");
-    let output =
-        Command::new(env!("CARGO_BIN_EXE_viewer")).args(["demo", "--trace"]).arg(&path).output().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"))
+        .args(["demo", "--trace"])
+        .arg(&path)
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{output:?}");
     TraceFile::load(&path).unwrap()
 }
@@ -674,7 +677,7 @@ fn the_source_follows_the_step() {
     trace.save(&folder.join("t.json")).unwrap();
     let args = ["export", "t.json", "--to", "html", "--source", ".", "-o", "t.html"];
     assert!(
-        Command::new(env!("CARGO_BIN_EXE_viewer"))
+        Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"))
             .args(args)
             .current_dir(&folder)
             .output()

@@ -20,7 +20,7 @@ type Point = (f64, f64);
 fn export(file: &TraceFile, format: &str, options: &[&str]) -> String {
     let path = tempfile::NamedTempFile::new().unwrap();
     serde_json::to_writer(&path, file).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"));
     let output =
         command.arg("export").arg(path.path()).args(["--to", format]).args(options).output().unwrap();
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
@@ -88,7 +88,7 @@ fn an_export_says_what_the_trace_lacks() {
     file.verdict.kind = VerdictKind::TimeUp;
     file.steps.iter_mut().for_each(|step| step.truth.clone_from(&file.start.truth));
     serde_json::to_writer(&path, &file).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"));
     let output = command.arg("export").arg(path.path()).args(["--to", "mermaid"]).output().unwrap();
     let [text, warnings] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     assert!(

@@ -19,7 +19,7 @@ fn workspace(name: &str) -> PathBuf {
 }
 
 fn driver(here: &Path, verb: &str, args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"));
     command.env("LAB_DRIVER", programs::hostile_lab()).args([verb, "hostile"]).args(args).current_dir(here);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command

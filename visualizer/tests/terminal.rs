@@ -70,7 +70,7 @@ impl Tmux {
     /// Opens the sample trace, and waits for the first frame.
     fn open(&self, environment: &str, options: &str) {
         let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
-        let lab = env!("CARGO_BIN_EXE_viewer");
+        let lab = env!("CARGO_BIN_EXE_viewer-for-tests");
         self.type_in(&format!("{environment} {lab} show {trace} {options}"));
         self.press("Enter");
         self.step(5);
@@ -203,7 +203,7 @@ fn without_colours_the_selection_is_visible() {
 #[test]
 fn explores_branches_and_quits() {
     let tmux = terminal!("explore", 80, 24);
-    let (lab, driver) = (env!("CARGO_BIN_EXE_viewer"), programs::hostile_lab());
+    let (lab, driver) = (env!("CARGO_BIN_EXE_viewer-for-tests"), programs::hostile_lab());
     let driver = driver.display();
     tmux.type_in(&format!("LAB_DRIVER={driver} {lab} explore hostile --deed hang"));
     tmux.press("Enter");
@@ -233,7 +233,7 @@ fn explores_branches_and_quits() {
 #[test]
 fn a_key_branches_a_saved_trace() {
     let tmux = terminal!("branch", 80, 24);
-    let (lab, driver) = (env!("CARGO_BIN_EXE_viewer"), programs::hostile_lab());
+    let (lab, driver) = (env!("CARGO_BIN_EXE_viewer-for-tests"), programs::hostile_lab());
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("saved.json");
     let mut explore = Command::new(lab);
@@ -256,7 +256,7 @@ fn plain_text_fits() {
     let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
     tmux.type_in(&format!(
         "clear; {} show {trace} < /dev/null; echo the-$((1 + 1))nd",
-        env!("CARGO_BIN_EXE_viewer")
+        env!("CARGO_BIN_EXE_viewer-for-tests")
     ));
     tmux.press("Enter");
     tmux.until_screen("the-2nd");
@@ -273,7 +273,7 @@ fn plain_text_fits() {
 #[test]
 fn a_pipe_gets_text() {
     let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
-    let output = Command::new(env!("CARGO_BIN_EXE_viewer")).args(["show", trace]).output().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_viewer-for-tests")).args(["show", trace]).output().unwrap();
     assert!(output.status.success());
     assert!(!output.stdout.contains(&0x1b) && output.stderr.is_empty());
     assert!(

@@ -6,8 +6,12 @@ use std::collections::BTreeSet;
 use crate::markers::mentions_marker;
 use crate::tree::Tree;
 
-/// The one crate of this folder that is handed out.
-const FORMAT: &str = "handout/format/";
+/// Returns whether a file belongs to the instructors' tool or its data.
+fn is_of_instructors(path: &str) -> bool {
+    let for_students = ["format/", "student/", "viewer/"];
+    path.strip_prefix("handout/")
+        .is_some_and(|rest| !for_students.iter().any(|start| rest.starts_with(start)))
+}
 
 /// The lines of a repository that students may see, and those that they must not.
 #[derive(Debug, Default)]
@@ -28,10 +32,9 @@ fn lines(source: &Tree) -> Lines<'_> {
         let first = text.lines().next().unwrap_or_default();
         let lab_test = path.starts_with("labs/") && path.split('/').nth(2) == Some("tests");
         let whole = lab_test || first.contains("SOLUTION FILE") || first.contains("INSTRUCTOR ONLY");
-        let shipped =
-            ["docs/", "framework/", "search/", "visualizer/", "labs/", "tests/", "handout/template/", FORMAT];
-        let root = !path.contains('/') || path.starts_with(".cargo/");
-        if !whole && !root && !shipped.iter().any(|start| path.starts_with(start)) {
+        let is_hidden = path.starts_with('.') && path.contains('/') && !path.starts_with(".cargo/");
+        let stays = is_hidden || is_of_instructors(path) && !path.starts_with("handout/template/");
+        if stays && !whole {
             continue;
         }
         let mut depth = 0_u32;
@@ -72,9 +75,7 @@ pub(crate) fn find(
     let mut found = Vec::new();
     let mut handed_out = BTreeSet::new();
     for (path, file) in &handout.0 {
-        if path.split('/').any(|piece| piece == ".git")
-            || path.ends_with(".patch")
-            || path.starts_with("handout/") && !path.starts_with(FORMAT)
+        if path.split('/').any(|piece| piece == ".git") || path.ends_with(".patch") || is_of_instructors(path)
         {
             found.push(format!("`{path}` is in the handout"));
         }

@@ -116,7 +116,7 @@ fn build(source: &Tree, release: Release<'_>) -> Result<Tree> {
 /// Returns the repository without the viewer's commands for students, such as `submit`.
 fn without_student_commands(source: &Tree) -> Result<Tree> {
     let mut tree = source.clone();
-    tree.0.retain(|path, _| !path.starts_with("visualizer/src/student/"));
+    tree.0.retain(|path, _| !path.starts_with("handout/student/src/"));
 
     for path in ["visualizer/src/lib.rs", "visualizer/src/command.rs", "visualizer/src/stored.rs"] {
         let mut lines = source.text(path)?.split_inclusive('\n');

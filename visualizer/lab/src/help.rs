@@ -46,10 +46,10 @@ pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>)
     }
 }
 
-/// Prints the help of a viewer's command, which is the first argument.
-pub(crate) fn of_viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    match built("viewer") {
-        Some(viewer) => launch::become_program(&viewer, args, console),
+/// Prints the help of a command of another program. The command is the first argument.
+pub(crate) fn of_program(name: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    match built(name) {
+        Some(program) => launch::become_program(&program, args, console),
         None => from_manual(&args[0].to_string_lossy(), None, console),
     }
 }

@@ -132,8 +132,13 @@ pub(crate) fn driver_of_search(
 ///
 /// Returns the exit code only if that fails.
 pub fn viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    hand_over("viewer", args, console)
+}
+
+/// Builds a program of this program's workspace, and replaces this process by it. Returns only if that fails.
+pub(crate) fn hand_over(name: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     if help::is_asked(args) {
-        return help::of_viewer(args, console);
+        return help::of_program(name, args, console);
     }
     let workspace = match Workspace::of_this_program() {
         Ok(workspace) => workspace,
@@ -142,7 +147,7 @@ pub fn viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
             return ExitCode::Usage;
         }
     };
-    match build(&workspace, Program::Binary("viewer"), console) {
+    match build(&workspace, Program::Binary(name), console) {
         Ok(program) => become_program(&program, args, console),
         Err(code) => code,
     }

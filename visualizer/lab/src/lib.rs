@@ -1,8 +1,7 @@
 //! The command `cargo lab`: builds the driver of a lab, starts it under a supervisor, and prints its answer.
 //!
-//! It is *not* the viewer. Commands that show traces, and those of students, are in the program `viewer` of the package
-//! `visualizer`, which [`viewer`] builds when one of them is first wanted: a search does not wait for a terminal interface to
-//! compile.
+//! It is *not* the viewer. The commands that show traces are in the program `viewer`, and those of students in `student`. Each is
+//! built when it is first wanted, so a search does not wait for a terminal interface to compile.
 //!
 //! ```no_run
 //! fn main() -> std::process::ExitCode {
@@ -25,6 +24,7 @@ mod origin;
 mod overview;
 mod progress;
 mod prove;
+mod subcommands;
 mod supervise;
 
 pub use command::{Viewer, about, command, run};
@@ -33,6 +33,7 @@ pub use launch::{driver_of, viewer};
 pub use origin::program_of;
 pub use progress::LiveLine;
 pub use shell::cargo::built_program;
+pub use subcommands::{Subcommand, run_subcommand, with_subcommands};
 pub use supervise::run as supervise;
 pub use supervise::{listen_for_interrupts, may_build_lines};
 

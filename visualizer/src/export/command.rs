@@ -14,6 +14,7 @@ use trace::model::label::count;
 
 use super::html::source;
 use super::{Cut, Format, cut_text, export_with};
+use crate::show::{self, Migration};
 
 /// The command line of `export`.
 pub(crate) fn definition() -> Command {
@@ -81,7 +82,7 @@ pub(crate) fn definition() -> Command {
 }
 
 /// Exports a trace.
-pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
+pub(crate) fn run(matches: &ArgMatches, migrate: Migration, console: &mut Console<'_>) -> ExitCode {
     let Some(format) = format(matches) else {
         let names = Format::ALL.map(|(name, ..)| name).join(", ");
         console.error(format_args!(
@@ -90,21 +91,11 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         return ExitCode::Usage;
     };
 
-    let path = match console.choose_trace(matches.get_one("file")) {
-        Ok(path) => path,
-        Err((code, problem)) => {
-            console.error(problem);
-            return code;
-        }
+    let (path, trace) = match show::open(matches, migrate, console) {
+        Ok(opened) => opened,
+        Err(code) => return code,
     };
     let from = console.trace_file(&path);
-    let trace = match crate::stored::load(&from) {
-        Ok(trace) => trace,
-        Err(error) => {
-            console.error(error);
-            return ExitCode::BadFile;
-        }
-    };
     let name =
         path.file_name().map_or_else(|| "trace".to_owned(), |name| name.to_string_lossy().into_owned());
     let cut = Cut {

@@ -19,7 +19,7 @@ fn output(command: &mut Command) -> (i32, String) {
 }
 
 fn viewer() -> Command {
-    Command::new(env!("CARGO_BIN_EXE_viewer"))
+    Command::new(env!("CARGO_BIN_EXE_viewer-for-tests"))
 }
 
 fn suite() -> PathBuf {

@@ -18,7 +18,7 @@ jobs:
           --exclude shell --exclude testkit --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude format
           --exclude dataflow --exclude etcd --exclude etcd-api --exclude etcd-bench --exclude etcd-driver --exclude etcd-raft
           --exclude etcd-store --exclude portable --exclude relocation --exclude replayer --exclude child --exclude coverage
-          --exclude tracefile --exclude explainer --exclude tools --exclude prove --exclude prover --exclude renamed
+          --exclude tracefile --exclude explainer --exclude tools --exclude prove --exclude prover --exclude renamed --exclude student --exclude viewer
       - name: points
         if: always()
         run: |

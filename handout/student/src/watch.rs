@@ -1,10 +1,10 @@
 //! `cargo lab watch part3`: runs a suite's tests whenever a source file is saved, the first failing one first.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fs;
 use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -20,8 +20,7 @@ use signal_hook::consts::SIGTERM;
 use trace::numbers::counted;
 use trace::text::in_words;
 
-use crate::command;
-use crate::student::hints::Failing;
+use crate::hints::Failing;
 
 /// The time between two looks at the files.
 const POLL: Duration = Duration::from_millis(150);
@@ -402,10 +401,10 @@ impl Watch {
         let Some(path) = self.trace() else {
             return console.print(&["this test left no trace; see its message"]);
         };
-        let args: [OsString; 2] = ["show".into(), path.into()];
-        // The command has printed its error.
-        let _shown = command::run(&args, console);
-        Ok(())
+
+        // The command prints its own errors.
+        let mut show = shell::cargo::command(&self.root);
+        show.args(["--quiet", "lab", "show"]).arg(path).stdin(Stdio::inherit()).status().map(drop)
     }
 }
 

@@ -18,6 +18,7 @@ const PATIENCE: usize = 1200;
 
 /// Replaces `cargo test`: a test passes if the library contains its name.
 const CARGO: &str = r#"#!/bin/sh
+case "$*" in *"lab show"*) echo "cargo $*"; exit;; esac
 out="${TESTKIT_OUT:-target/grades/part1}"
 mkdir -p "$out" target/traces
 cp "$TRACE" target/traces/part1-t01_a.json
@@ -58,7 +59,7 @@ impl Watching {
             fs::write(here.join(path), text).unwrap();
         }
         fs::set_permissions(here.join("cargo"), fs::Permissions::from_mode(0o755)).unwrap();
-        let mut child = Command::new(env!("CARGO_BIN_EXE_viewer"))
+        let mut child = Command::new(env!("CARGO_BIN_EXE_student"))
             .args(["watch", "1"])
             .current_dir(&here)
             .env("CARGO", here.join("cargo"))
@@ -140,7 +141,7 @@ fn the_first_failing_test_runs_on_every_save() {
     watching.type_in("h");
     watching.until(&["Hint 1 of 2"]);
     watching.type_in("t");
-    watching.until(&["violated"]);
+    watching.until(&["cargo --quiet lab show ", "target/traces/part1-t01_a.json"]);
     watching.type_in("what");
     watching.until(&["unknown command `what`; type a letter and Enter: h hint"]);
     watching.type_in("n");
@@ -193,7 +194,7 @@ fn an_unknown_suite_is_refused() {
     let mut watching = Watching::start("watch-unknown", "1");
     let _gone = watching.child.kill();
     let _gone = watching.child.wait();
-    let output = Command::new(env!("CARGO_BIN_EXE_viewer"))
+    let output = Command::new(env!("CARGO_BIN_EXE_student"))
         .args(["watch", "part9"])
         .current_dir(&watching.here)
         .output()
