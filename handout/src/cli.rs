@@ -276,7 +276,7 @@ struct Gradescope {
 
 /// Runs the program.
 pub(crate) fn main() -> ExitCode {
-    let cli = shell::parse(&mut Cli::command(), &Vec::from_iter(std::env::args_os()))
+    let cli = host::shell::parse(&mut Cli::command(), &Vec::from_iter(std::env::args_os()))
         .and_then(|matches| Cli::from_arg_matches(&matches))
         .unwrap_or_else(|error| error.exit());
 

@@ -15,13 +15,13 @@ pub(crate) fn note(text: impl AsRef<str>) {
 #[cfg(not(test))]
 fn print(mut stream: impl Write, text: &str) {
     // The reader may have ended: `cargo handout … | head`.
-    let _closed = writeln!(stream, "{}", portable::printable(text));
+    let _closed = writeln!(stream, "{}", host::printable(text));
 }
 
 // Only this macro's output is captured, and shown if a test fails.
 #[cfg(test)]
 fn print(_: impl Write, text: &str) {
-    println!("{}", portable::printable(text));
+    println!("{}", host::printable(text));
 }
 
 /// Returns a number with its thing: `1 file`, `2 files`.
@@ -33,7 +33,7 @@ pub(crate) fn count(number: usize, thing: &str) -> String {
 /// Returns the first few of some names in one line, and the number of the others.
 pub(crate) fn listed(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let mut names = names.into_iter();
-    let shown = |name: &str| portable::printable(&format!("{name:.300}")).replace('\n', "\\n");
+    let shown = |name: &str| host::printable(&format!("{name:.300}")).replace('\n', "\\n");
     let first: Vec<String> = names.by_ref().take(12).map(|name| shown(name.as_ref())).collect();
     // Rosters may put a comma between the last and the first name.
     let first = first.join(if first.iter().any(|name| name.contains(", ")) { "; " } else { ", " });

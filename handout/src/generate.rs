@@ -7,7 +7,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 use format::{Choice, Handout, Selection, VENDORED, edits_of_vendored, paths_below, without_vendored};
-use portable::output;
+use host::output;
 
 use crate::cargo::Cargo;
 use crate::check::{leaks, undeclared};

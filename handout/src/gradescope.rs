@@ -49,7 +49,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
     let options = &Options { seconds: options.seconds.min(MOST_SECONDS), ..options.clone() };
     let bytes = pack(options)?;
-    portable::output::write(&options.out, &bytes)
+    host::output::write(&options.out, &bytes)
         .with_context(|| format!("cannot write `{}`", options.out.display()))?;
     say(format!("{}: {} KiB", options.out.display(), bytes.len() >> 10));
     say(format!(

@@ -2,7 +2,7 @@
 //! Its manual begins at `docs/handouts.md`.
 //!
 //! It is not a test harness: the suites in `tests/` define the tests and their points, and their printed output is never parsed. Of the
-//! workspace it depends on `format` and `portable` only, so that a broken checker can still be handed out.
+//! workspace it depends on `format` and `host` only, so that a broken checker can still be handed out.
 //!
 //! # Map of the sources
 //!

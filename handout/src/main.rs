@@ -8,6 +8,6 @@ fn main() -> std::process::ExitCode {
 #[cfg(not(unix))]
 #[expect(clippy::print_stderr, reason = "the library, with its console, is empty here")]
 fn main() -> std::process::ExitCode {
-    eprintln!("error: {}", portable::os::needs_wsl("`cargo handout`"));
+    eprintln!("error: {}", host::os::needs_wsl("`cargo handout`"));
     std::process::ExitCode::from(2)
 }

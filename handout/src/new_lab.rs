@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
-use portable::output;
+use host::output;
 use toml_edit::{InlineTable, Item, Value};
 
 use crate::console::say;

@@ -17,7 +17,7 @@ pub(crate) type Record = TestRecord<f64>;
 ///
 /// A line is not a record, its points are impossible, or a test has two records.
 pub(crate) fn read(path: &Path) -> Result<Vec<Record>> {
-    let text = portable::read_lossy(path).with_context(|| format!("no results in `{}`", path.display()))?;
+    let text = host::read_lossy(path).with_context(|| format!("no results in `{}`", path.display()))?;
     parse(&text).with_context(|| format!("`{}` is not what the harness writes", path.display()))
 }
 

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use portable::output;
+use host::output;
 
 /// A file's bytes and whether it is a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +80,7 @@ impl Tree {
         for (path, file) in
             self.0.iter_mut().filter(|(path, _)| edited.iter().any(|ending| path.ends_with(ending)))
         {
-            let text = portable::text(&file.bytes).with_context(|| format!("cannot read `{path}`"))?;
+            let text = host::text(&file.bytes).with_context(|| format!("cannot read `{path}`"))?;
             file.bytes = text.as_bytes().to_vec();
         }
         Ok(self)

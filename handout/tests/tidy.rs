@@ -60,7 +60,7 @@ fn in_the_students_tools_only_portable_knows_the_operating_system() {
         let is_product =
             path.iter().any(|part| part == "src" || part == "course") && !path.ends_with("tests.rs");
         let is_exempt =
-            path.starts_with("framework/portable") || only_for_unix.iter().any(|it| path.starts_with(it));
+            path.starts_with("framework/host") || only_for_unix.iter().any(|it| path.starts_with(it));
         if !is_product || is_exempt {
             continue;
         }
@@ -188,7 +188,7 @@ fn included(source: &Path, text: &str) -> Vec<PathBuf> {
 
 #[test]
 fn the_engine_depends_on_the_trace_format_and_not_on_its_text() {
-    for folder in ["search", "search/supervisor", "framework/tracefile"] {
+    for folder in ["search", "framework/host/src/supervisor", "framework/tracefile"] {
         let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap();
         let dependencies = manifest.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
         assert!(dependencies.lines().all(|line| line.split(['.', ' ']).next() != Some("trace")), "{folder}");

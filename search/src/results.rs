@@ -355,7 +355,7 @@ pub struct Coverage {
     /// grows: `server1.log has up to 40 entries`.
     pub most_varied: Option<String>,
     /// Handlers that end the process on some input, and that counted as changing nothing there:
-    /// `on_message(Go) of server1: it overflowed its stack; …`. Empty unless the [`Supervision`](supervisor::Supervision) asks for that.
+    /// `on_message(Go) of server1: it overflowed its stack; …`. Empty unless the [`Supervision`](host::supervisor::Supervision) asks for that.
     pub passed_over: Vec<String>,
     /// Invariants that never saw anything change.
     pub vacuous_invariants: Vec<String>,

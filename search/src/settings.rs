@@ -7,7 +7,7 @@ use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::Delivery;
 use framework::testing::{Predicate, StepPredicate};
-use supervisor::{CancelToken, ProgressCallback, Supervision};
+use host::supervisor::{CancelToken, ProgressCallback, Supervision};
 
 use crate::model::faults::Faults;
 

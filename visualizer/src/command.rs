@@ -4,8 +4,8 @@ use std::convert::identity;
 use std::ffi::OsString;
 
 use clap::{ArgMatches, Command};
+use host::shell::{Console, ExitCode};
 use lab::Subcommand;
-use shell::{Console, ExitCode};
 
 use crate::show::Migration;
 use crate::{explore, export, show};

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use crate::live::{BRANCH_NOTE, Supervised};
 use crate::session::{Opened, explore, replay, replay_around};
@@ -14,7 +14,7 @@ use crate::show::{self, Migration};
 pub(crate) fn explore_definition() -> Command {
     let command = Command::new("explore")
         .about(lab::about("explore"))
-        .override_usage(format!("{} [OPTIONS]", shell::command("explore", "<LAB>")))
+        .override_usage(format!("{} [OPTIONS]", host::shell::command("explore", "<LAB>")))
         .after_help("The options of the system are those of `cargo lab explore <lab> --help`.")
         .arg(Arg::new("lab").value_name("LAB").required(true).help("The lab; `cargo lab list` lists them"));
     show::with_view_options(command)
@@ -32,10 +32,11 @@ pub(crate) fn run_explore(lab: &str, args: &[OsString], console: &mut Console<'_
     }
     let (of_view, of_system) = split(args);
     let words = std::iter::once(OsString::from(lab)).chain(of_view);
-    let matches = match shell::parse(&mut explore_definition().no_binary_name(true), &Vec::from_iter(words)) {
-        Ok(matches) => matches,
-        Err(error) => return console.clap(&error),
-    };
+    let matches =
+        match host::shell::parse(&mut explore_definition().no_binary_name(true), &Vec::from_iter(words)) {
+            Ok(matches) => matches,
+            Err(error) => return console.clap(&error),
+        };
     let opened = explore(Box::new(Supervised { driver }), of_system);
     view(opened, "explore", &matches, console)
 }
@@ -75,8 +76,8 @@ pub(crate) fn run_replay(matches: &ArgMatches, migrate: Migration, console: &mut
         Ok(opened) => opened,
         Err(code) => return code,
     };
-    let program = shell::program();
-    let file = shell::quoted(&path.display().to_string());
+    let program = host::shell::program();
+    let file = host::shell::quoted(&path.display().to_string());
     if !trace.is_of_a_lab() {
         let by = match trace.origin.command.as_str() {
             "" => String::new(),
@@ -148,7 +149,7 @@ fn view(
 
 /// The command line of `replay`.
 pub(crate) fn replay_definition() -> Command {
-    let program = shell::program();
+    let program = host::shell::program();
     let command = Command::new("replay")
         .bin_name(format!("{program} replay"))
         .about(lab::about("replay"))

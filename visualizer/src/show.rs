@@ -5,8 +5,8 @@ use std::{env, io};
 
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use shell::Console;
-use shell::ExitCode;
+use host::shell::Console;
+use host::shell::ExitCode;
 use trace::TraceFile;
 use trace::model::Model;
 use trace::text::{self, Layout};
@@ -118,7 +118,8 @@ pub(crate) fn run(matches: &ArgMatches, migrate: Migration, console: &mut Consol
         let step = session.model().step_called(*number);
         if session.model().number(step) != *number {
             let (first, last) = (session.model().number(0), session.model().number(session.model().len()));
-            let earlier = format!("; `{} replay --step {number}` computes earlier ones", shell::program());
+            let earlier =
+                format!("; `{} replay --step {number}` computes earlier ones", host::shell::program());
             let earlier = if *number < first { earlier.as_str() } else { "" };
             console.error(format_args!("the trace has steps {first} to {last}, not {number}{earlier}"));
             return ExitCode::Usage;
@@ -132,8 +133,11 @@ pub(crate) fn run(matches: &ArgMatches, migrate: Migration, console: &mut Consol
 fn builder(trace: &TraceFile, path: &Path, here: PathBuf) -> Builder {
     let mut origin = TraceFile { origin: trace.origin.clone(), ..TraceFile::default() };
     origin.set_test(trace.test());
-    let advice =
-        format!("; `{} replay {}` shows why", shell::program(), shell::quoted(&path.display().to_string()));
+    let advice = format!(
+        "; `{} replay {}` shows why",
+        host::shell::program(),
+        host::shell::quoted(&path.display().to_string())
+    );
     Builder(Box::new(move || {
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let driver =
@@ -153,7 +157,7 @@ pub(crate) fn view(
     console: &mut Console<'_>,
 ) -> ExitCode {
     session.opening = messages.to_vec();
-    let workspace = shell::Workspace::find(&console.here).ok();
+    let workspace = host::shell::Workspace::find(&console.here).ok();
     session.notebook.folder = workspace.as_ref().map(|workspace| workspace.root.join("saved-traces"));
     session.source.root = workspace.map(|workspace| workspace.root);
     session.notebook.author =
@@ -221,14 +225,14 @@ fn print(trace: &TraceFile, console: &mut Console<'_>) -> io::Result<()> {
     let layout = Layout { next, width: console.width, ..Layout::default() };
     let colon = if trace.origin.lab.is_empty() { "" } else { ": " };
     let mut lines = vec![text::fit(&format!("{}{colon}{}", trace.origin.lab, text::verdict(trace)), 400)];
-    let root = shell::Workspace::find(&console.here).ok().map(|workspace| workspace.root);
+    let root = host::shell::Workspace::find(&console.here).ok().map(|workspace| workspace.root);
     lines.extend(text::body_with_source(trace, &layout, root.as_deref()));
     console.print(&lines)
 }
 
 fn in_words(session: &mut Session, commands: Option<&String>, console: &mut Console<'_>) -> ExitCode {
     let ended = match commands.map(String::as_str) {
-        Some("-") => portable::read_all(io::stdin()).and_then(|text| plain::run(session, &text, console.out)),
+        Some("-") => host::read_all(io::stdin()).and_then(|text| plain::run(session, &text, console.out)),
         Some(text) => plain::run(session, text, console.out),
         None if console.terminal => {
             plain::ask(session, &mut io::stdin().lock(), console.out).map(|()| plain::Ended::default())

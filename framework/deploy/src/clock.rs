@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use portable::os::uptime;
+use host::os::uptime;
 
 /// The most time between the two readings of a [`Moment`].
 const SAME_MOMENT: u64 = 100_000;

@@ -7,7 +7,7 @@ use std::net::{TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use portable::os::sockets::{self, LocalStream};
+use host::os::sockets::{self, LocalStream};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::PlanError;
@@ -32,7 +32,7 @@ impl Secret {
     }
 
     fn load(path: &Path) -> io::Result<Self> {
-        let text = match portable::read_text(path) {
+        let text = match host::read_text(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
             text => text?,
         };

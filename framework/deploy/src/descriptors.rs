@@ -14,7 +14,7 @@ const CLIENTS_MAX: u64 = 1024;
 
 /// Raises the limit of open files as far as allowed, and returns it.
 fn files() -> u64 {
-    portable::os::files::raise_open_limit().unwrap_or(u64::MAX).min(1 << 20)
+    host::os::files::raise_open_limit().unwrap_or(u64::MAX).min(1 << 20)
 }
 
 /// Returns the number of connections that clients may have to the peer port.

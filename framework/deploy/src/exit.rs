@@ -6,7 +6,7 @@ use std::fs;
 use std::io::Write;
 use std::path::Path;
 
-use portable::os::files;
+use host::os::files;
 
 const FILE: &str = "exit";
 

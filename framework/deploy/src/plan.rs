@@ -281,7 +281,7 @@ impl Plan {
     /// When the folder has no plan, or one of another version.
     pub fn load(run: &Path) -> Result<Self, PlanError> {
         let path = run.join(FILE);
-        let text = match portable::read_text(&path) {
+        let text = match host::read_text(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let folder = run.to_owned();

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use portable::os::files;
+use host::os::files;
 
 /// The bytes written between two fsyncs: a log on the same disk may have to wait for them.
 const CHUNK: usize = 4 << 20;

@@ -29,7 +29,7 @@ impl Choice {
         if !path.starts_with("labs/") || !path.ends_with("/Cargo.toml") {
             return None;
         }
-        let manifest = portable::decode(bytes).into_owned();
+        let manifest = host::decode(bytes).into_owned();
         let (_, current) = library(&manifest)?;
         let (lab, file) = split(current)?;
         let mut options = vec![(lab.to_owned(), current.to_owned())];
@@ -85,7 +85,7 @@ impl Choice {
 
     /// Returns the lab that a student's version of the manifest is built on, if it is among the alternatives.
     pub(crate) fn stated_in(&self, manifest: &[u8]) -> Option<&str> {
-        let manifest = portable::decode(manifest);
+        let manifest = host::decode(manifest);
         let (stated, _) = split(library(&manifest)?.1)?;
         self.labs().find(|lab| lab.eq_ignore_ascii_case(stated))
     }

@@ -137,7 +137,7 @@ pub(crate) fn original(path: &str, bytes: &[u8], expected: &str) -> Option<Vec<u
     let fitting = |bytes: &[u8]| {
         Some(without_vendored(path, bytes)).filter(|bytes| hash(bytes) == expected).map(<[u8]>::to_vec)
     };
-    fitting(bytes).or_else(|| fitting(portable::decode(bytes).as_bytes()))
+    fitting(bytes).or_else(|| fitting(host::decode(bytes).as_bytes()))
 }
 
 impl Edition {
@@ -165,7 +165,7 @@ impl Handout {
     ///
     /// The file is missing, damaged, or of a newer format.
     pub fn read(root: &Path) -> Result<Self, HandoutError> {
-        let text = portable::read_text(root.join(Self::FILE));
+        let text = host::read_text(root.join(Self::FILE));
         let text = text.map_err(|_| HandoutError::Missing(root.display().to_string()))?;
         match crate::newer_schema(&text, SCHEMA) {
             Some(schema) => Err(HandoutError::Newer(schema)),

@@ -9,7 +9,7 @@
 //!
 //! Besides these, [`Update`] brings a copy of the handout to a new version, and [`GradedTree`] lays a student's work over it.
 //!
-//! Of the workspace, this crate depends on `portable` only. Whatever it depends on is compiled by a student's first `cargo test`,
+//! Of the workspace, this crate depends on `host` only. Whatever it depends on is compiled by a student's first `cargo test`,
 //! so archives and command lines belong elsewhere.
 
 mod choice;

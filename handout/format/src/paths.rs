@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use portable::os::files::shown;
+use host::os::files::shown;
 use walkdir::{DirEntry, WalkDir};
 
 /// Returns the paths of everything below a folder but folders, sorted and with `/` between the parts. Links are not followed, the

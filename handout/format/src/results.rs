@@ -246,7 +246,7 @@ impl Results {
 
     /// Reads the results in a folder, if a run left some there.
     pub fn read(folder: &Path) -> Option<Self> {
-        Self::parse(&portable::read_lossy(folder.join(Self::FILE)).ok()?)
+        Self::parse(&host::read_lossy(folder.join(Self::FILE)).ok()?)
     }
 
     /// Reads the text of a file. The last line may have been cut when the harness was stopped, so records that cannot be read

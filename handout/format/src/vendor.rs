@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use portable::output;
+use host::output;
 
 use crate::hash::hash;
 use crate::paths::paths_below;
@@ -29,7 +29,7 @@ pub fn without_vendored<'a>(path: &str, bytes: &'a [u8]) -> &'a [u8] {
 
 /// Returns what vendoring has added to cargo's settings in a folder.
 pub(crate) fn added_settings(folder: &Path) -> Option<String> {
-    let text = portable::read_lossy(folder.join(SETTINGS)).ok()?;
+    let text = host::read_lossy(folder.join(SETTINGS)).ok()?;
     text.split_once(VENDORED).map(|(_, settings)| settings.to_owned())
 }
 

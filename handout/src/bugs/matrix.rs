@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
-use portable::output;
+use host::output;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::{Bug, Kill};
@@ -146,7 +146,7 @@ impl Matrix {
     /// The file is not a matrix.
     pub(crate) fn read(folder: &Path, suite: &str) -> Result<Option<Self>> {
         let path = folder.join(format!("{suite}.json"));
-        let Ok(text) = portable::read_text(&path) else { return Ok(None) };
+        let Ok(text) = host::read_text(&path) else { return Ok(None) };
         let matrix: Self = serde_json::from_str(&text).with_context(|| {
             format!("`{}` is not a kill matrix; move it away to begin a new one", path.display())
         })?;

@@ -116,7 +116,7 @@ fn run_suite(
     let seconds = started.elapsed().as_secs_f64();
     if let Outcome::Ran(tests) = &outcome {
         let text = serde_json::to_vec(&Kept { seconds, tests: tests.clone() })?;
-        portable::output::replace(&kept, &text).context("cannot keep the results")?;
+        host::output::replace(&kept, &text).context("cannot keep the results")?;
     }
     Ok((outcome, seconds))
 }

@@ -51,7 +51,7 @@ fn modules(path: &str, source: &[u8]) -> Vec<String> {
 
 /// Returns the sources that a file names in quotes, as `#[path]`, `include!` and a manifest do.
 fn named_files(path: &str, text: &[u8]) -> Vec<String> {
-    let text = portable::decode(text);
+    let text = host::decode(text);
     let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
     let quoted = code.flat_map(|line| line.split('"')).filter(|piece| is_source(piece));
     quoted.filter_map(|name| normal(&format!("./{}/{name}", folder_of(path)))).collect()

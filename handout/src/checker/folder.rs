@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use portable::output;
+use host::output;
 
 use crate::manifest::normal;
 use crate::tree::Tree;

@@ -5,7 +5,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
-use portable::output;
+use host::output;
 
 use crate::console::{listed, note};
 use crate::grade::store::files;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
-use portable::output;
+use host::output;
 use serde::{Deserialize, Serialize};
 use toml_edit::DocumentMut;
 
@@ -84,7 +84,7 @@ impl From<Seed> for String {
 
 /// Returns whether a folder has the grader's settings, and not another program's.
 pub(crate) fn are_in(folder: &Folder) -> bool {
-    portable::read_lossy(folder.join(SETTINGS)).is_ok_and(|text| text.contains(SCHEMA_KEY))
+    host::read_lossy(folder.join(SETTINGS)).is_ok_and(|text| text.contains(SCHEMA_KEY))
 }
 
 impl Settings {
@@ -92,7 +92,7 @@ impl Settings {
     pub(crate) fn read(folder: &Folder) -> Result<Self> {
         let path = folder.join(SETTINGS);
         let read = || {
-            let mut document: DocumentMut = portable::read_text(&path)?.parse()?;
+            let mut document: DocumentMut = host::read_text(&path)?.parse()?;
             let schema = document.remove(SCHEMA_KEY).and_then(|item| item.as_integer());
             ensure!(schema <= Some(SCHEMA), "it has a newer format; use a newer version of this program");
             Ok(toml_edit::de::from_document(document)?)

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::{Arg, ArgMatches, Command};
 use format::Choice;
-use shell::{Console, ExitCode, Workspace};
+use host::shell::{Console, ExitCode, Workspace};
 
 /// The command line.
 pub(crate) fn definition() -> Command {
@@ -51,7 +51,7 @@ fn choose(here: &Path, wanted: Option<&str>) -> Result<Vec<String>, String> {
                 continue;
             }
             if chosen != choice.current() {
-                portable::output::edit(&file, choice.switched_to(chosen).as_bytes())
+                host::output::edit(&file, choice.switched_to(chosen).as_bytes())
                     .map_err(|error| format!("cannot write `{path}`: {error}"))?;
             }
             let is_unpaid = chosen == Choice::IDEAL && !choice.ideal_earns_points();

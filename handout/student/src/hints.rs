@@ -46,7 +46,7 @@ impl Failing<'_> {
         let lab = &self.run.lab;
         let pages = [format!("labs/{lab}/docs/{}.md", self.suite), format!("labs/{lab}/README.md")];
         pages.into_iter().find_map(|page| {
-            let text = portable::read_lossy(self.root.join(&page)).ok()?;
+            let text = host::read_lossy(self.root.join(&page)).ok()?;
             Some((page, text))
         })
     }
@@ -64,7 +64,7 @@ impl Failing<'_> {
             return lines;
         };
         // A stub names a place to read. Otherwise the page may have the heading of the test.
-        let stub = portable::after_todo(self.message()).and_then(|rest| rest.strip_prefix(": "));
+        let stub = host::after_todo(self.message()).and_then(|rest| rest.strip_prefix(": "));
         let heading = record.section.as_deref().filter(|section| has_heading(&text, section));
         if let Some(stub) = stub {
             lines.push(format!("Something is not written yet. {stub}; the page is {page}."));
@@ -100,7 +100,7 @@ impl Failing<'_> {
         // The tables of symptoms: of the lab, and of all labs.
         let of_lab = |page: &str| format!("labs/{}/{page}", self.run.lab);
         for page in [of_lab("docs/properties.md"), of_lab("README.md"), "README.md".to_owned()] {
-            let Ok(text) = portable::read_lossy(self.root.join(&page)) else { continue };
+            let Ok(text) = host::read_lossy(self.root.join(&page)) else { continue };
             for (sign, advice) in text.lines().filter_map(row) {
                 let names = codes(sign, "`", "`").chain(codes(sign, "*", "*"));
                 if self.says(names) {
@@ -134,7 +134,7 @@ impl Failing<'_> {
         let Some(trace) = &self.trace else {
             return vec!["This test saved no trace, so its message is all the evidence.".to_owned()];
         };
-        let trace = shell::quoted(trace);
+        let trace = host::shell::quoted(trace);
         vec![
             format!("cargo lab show {trace}"),
             "opens at the failing event; `4` shows why it fails, and the arrow keys step back. For each field that the".to_owned(),
@@ -315,7 +315,7 @@ mod tests {
     fn symptoms_name_tests_that_their_page_lists() {
         let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../labs/raft/docs");
         for part in 1..=8 {
-            let Ok(page) = portable::read_lossy(labs.join(format!("part{part}.md"))) else { continue };
+            let Ok(page) = host::read_lossy(labs.join(format!("part{part}.md"))) else { continue };
             let all = symptoms(&page);
             assert!(all.iter().all(|symptom| !symptom.body.is_empty()), "{all:?}");
             for symptom in &all {

@@ -13,8 +13,8 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal};
 
 use clap::ArgMatches;
+use host::shell::{Console, ExitCode};
 use lab::Subcommand;
-use shell::{Console, ExitCode};
 
 type Run = fn(&ArgMatches, &mut Console<'_>) -> ExitCode;
 
@@ -28,7 +28,7 @@ const COMMANDS: [Subcommand<Run>; 4] = [
 
 fn main() -> std::process::ExitCode {
     let args: Vec<OsString> = env::args_os().skip(1).collect();
-    shell::on_terminal(|console| {
+    host::shell::on_terminal(|console| {
         console.width = trace::text::columns(io::stdout().is_terminal());
         lab::run_subcommand(&COMMANDS, &args, console, |run, matches, console| run(matches, console))
     })

@@ -47,7 +47,7 @@ pub(super) fn compile(
         return Ok(None);
     }
     tree.apply(&mut files, |bytes| bytes);
-    let mut cargo = shell::cargo::command(root);
+    let mut cargo = host::shell::cargo::command(root);
     if is_tidy && equals_copy(root, handout, &files, tree) {
         // The student's test runs have built this already.
         cargo.args(["test", "--no-run"]);
@@ -58,7 +58,7 @@ pub(super) fn compile(
         cargo.arg("check").current_dir(work).env("CARGO_TARGET_DIR", root.join(FOLDER).join("target"));
     }
     cargo.args(["--quiet", "--locked", "--color=never", "--message-format=short"]);
-    let _announcement = shell::cargo::announce(&cargo, "your files as the graders will");
+    let _announcement = host::shell::cargo::announce(&cargo, "your files as the graders will");
     let output = cargo.args(suites.iter().flat_map(|suite| ["--test", suite])).output()?;
     let printed = String::from_utf8_lossy(&output.stderr);
     let errors: Vec<&str> = printed.lines().filter(|line| !line.contains("warning: ")).take(20).collect();
@@ -68,11 +68,8 @@ pub(super) fn compile(
 fn suites<'a>(handout: &'a Handout, files: &Files, tree: &GradedTree) -> Vec<&'a str> {
     let is_manifest =
         |path: &str| path.ends_with("/Cargo.toml") && lab_of(path).is_some_and(|lab| tree.labs.contains(lab));
-    let manifests: String = files
-        .iter()
-        .filter(|(path, _)| is_manifest(path))
-        .map(|(_, bytes)| portable::decode(bytes))
-        .collect();
+    let manifests: String =
+        files.iter().filter(|(path, _)| is_manifest(path)).map(|(_, bytes)| host::decode(bytes)).collect();
     let tests = || manifests.split("[[test]]").skip(1).filter_map(|rest| rest.split("\n[").next());
     let is_named = |suite: &&str| tests().any(|table| table.split(['"', '\'']).any(|word| word == *suite));
     handout.suites.iter().map(String::as_str).filter(is_named).collect()
@@ -81,7 +78,7 @@ fn suites<'a>(handout: &'a Handout, files: &Files, tree: &GradedTree) -> Vec<&'a
 /// Returns whether the compiler would read the same in the copy as in the graded tree.
 fn equals_copy(root: &Path, handout: &Handout, files: &Files, tree: &GradedTree) -> bool {
     let reads_other_files = |bytes: &Vec<u8>| {
-        let text = portable::decode(bytes);
+        let text = host::decode(bytes);
         ["include!", "include_str!", "include_bytes!", "#[path"].iter().any(|word| text.contains(word))
     };
     let is_same = |(path, bytes): (&String, &Vec<u8>)| {

@@ -8,8 +8,8 @@ use std::time::SystemTime;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use format::{Files, GradedTree, Handout, HandoutError, LastRun, Results, SubmissionInfo};
-use portable::output;
-use shell::{Console, ExitCode, Workspace};
+use host::output;
+use host::shell::{Console, ExitCode, Workspace};
 use trace::numbers::{bytes, counted};
 use zip::write::SimpleFileOptions;
 
@@ -233,7 +233,7 @@ fn last_run(root: &Path, suite: &str, changed: &BTreeMap<String, SystemTime>) ->
 
 /// Whether a lab is built on another one, as its manifest says. A lab without a manifest could use any.
 fn uses(root: &Path, lab: &str, other: &str) -> bool {
-    let Ok(manifest) = portable::read_text(root.join("labs").join(lab).join("Cargo.toml")) else {
+    let Ok(manifest) = host::read_text(root.join("labs").join(lab).join("Cargo.toml")) else {
         return true;
     };
     let mut names = manifest.lines().map(|line| line.split(['.', ' ', '=']).next().unwrap_or_default());

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use format::{Update, UpdateError};
-use shell::{Console, ExitCode, Workspace};
+use host::shell::{Console, ExitCode, Workspace};
 
 /// The command line.
 pub(crate) fn definition() -> Command {

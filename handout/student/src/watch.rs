@@ -13,9 +13,9 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Arg, ArgMatches, Command};
 use format::{Results, TestRecord};
-use portable::os::process::Group;
-use portable::os::terminal::HANGUP;
-use shell::{Console, ExitCode, Workspace};
+use host::os::process::Group;
+use host::os::terminal::HANGUP;
+use host::shell::{Console, ExitCode, Workspace};
 use signal_hook::consts::SIGTERM;
 use trace::numbers::counted;
 use trace::text::in_words;
@@ -129,11 +129,10 @@ fn suites(root: &Path) -> Vec<String> {
 /// The suites of a lab.
 fn suites_of<'k>(root: &Path, lab: &str, known: &'k [String]) -> Option<Vec<&'k String>> {
     let folder = root.join("labs").join(lab);
-    let mut manifest = portable::read_text(folder.join("Cargo.toml")).ok()?;
+    let mut manifest = host::read_text(folder.join("Cargo.toml")).ok()?;
     // A lab may consist of several packages.
     let packages = fs::read_dir(folder).ok()?.flatten();
-    manifest
-        .extend(packages.filter_map(|package| portable::read_text(package.path().join("Cargo.toml")).ok()));
+    manifest.extend(packages.filter_map(|package| host::read_text(package.path().join("Cargo.toml")).ok()));
     let of_lab = |suite: &&String| manifest.lines().any(|line| line.trim() == format!("name = \"{suite}\""));
     Some(known.iter().filter(of_lab).collect())
 }
@@ -251,7 +250,7 @@ impl Watch {
     }
 
     fn start(&self, round: &Round, folder: &Path) -> io::Result<Group> {
-        let mut command = shell::cargo::command(&self.root);
+        let mut command = host::shell::cargo::command(&self.root);
         // Not quiet: only cargo knows when the build ends and the tests begin.
         command.args(["test", "--test", &self.suite]);
         if let Round::One(test) = round {
@@ -351,7 +350,7 @@ impl Watch {
             lines.push(format!("next: {}: {}", record.test, record.claim));
             lines.extend(record.message.as_ref().map(|message| format!("  {}", in_words(message))));
             lines.extend(self.trace().map(|path| {
-                format!("  step through it: cargo lab show {}", shell::quoted(&self.shown(&path)))
+                format!("  step through it: cargo lab show {}", host::shell::quoted(&self.shown(&path)))
             }));
         } else if self.all.as_ref().is_some_and(|all| all.passed() == all.header.tests) {
             let next = self.next_suite().map(|next| format!("; next: `cargo lab watch {next}`"));
@@ -387,7 +386,7 @@ impl Watch {
 
     /// A path as a command in the workspace names it.
     fn shown(&self, path: &Path) -> String {
-        portable::os::files::shown(path.strip_prefix(&self.root).unwrap_or(path))
+        host::os::files::shown(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
     /// The trace of the test that one works on: that of its own last run, else that of the run of all.
@@ -403,7 +402,7 @@ impl Watch {
         };
 
         // The command prints its own errors.
-        let mut show = shell::cargo::command(&self.root);
+        let mut show = host::shell::cargo::command(&self.root);
         show.args(["--quiet", "lab", "show"]).arg(path).stdin(Stdio::inherit()).status().map(drop)
     }
 }

@@ -47,7 +47,7 @@ fn results(folder: &Path) -> BTreeMap<String, String> {
                 let name = path.strip_prefix(folder).unwrap().display().to_string();
                 files.insert(
                     name,
-                    masked(&portable::read_lossy(&path).unwrap().replace(folder.to_str().unwrap(), "")),
+                    masked(&host::read_lossy(&path).unwrap().replace(folder.to_str().unwrap(), "")),
                 );
             }
         }

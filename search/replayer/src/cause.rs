@@ -9,8 +9,8 @@ use std::ops::RangeInclusive;
 
 use framework::testing::predicate::{Bearing, Rule, Symptom};
 use framework::testing::{Event, guard};
+use host::supervisor::{Activity, Supervision};
 use search::State;
-use supervisor::{Activity, Supervision};
 use trace::TraceFile;
 use trace::file::{VerdictKind, WrongStep};
 

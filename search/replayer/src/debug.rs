@@ -24,7 +24,7 @@ fn argument<T: DeserializeOwned>(place: usize) -> Option<T> {
 
 /// Repeats the events of a job, passes the [breakpoint](trace::question::BREAKPOINT) before the last one, and exits.
 /// `silence` hides the output of earlier handlers until it is dropped.
-pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<supervisor::Capture>) -> ! {
+pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<host::supervisor::Capture>) -> ! {
     if let Some(counting) = argument::<Counting>(1) {
         exit(ground.and_then(|ground| super::count::count(&ground, job, &counting)));
     }

@@ -5,9 +5,9 @@ use std::env;
 
 use framework::testing::predicate::{Rule, Symptom};
 use framework::testing::{Event, guard};
+use host::supervisor::Supervision;
 use search::record::system_of;
 use search::{Query, Report, Results, Settings, State, Trace};
-use supervisor::Supervision;
 use trace::TraceFile;
 use trace::file::{Origin, VerdictKind, WrongStep};
 

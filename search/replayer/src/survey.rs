@@ -10,9 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use framework::Address;
 use framework::testing::picture::{Obstacle, Picture};
 use framework::testing::{AnyNode, Event, Value, guard};
+use host::supervisor::{Activity, Supervision};
 use search::State;
 use search::record::system_of;
-use supervisor::{Activity, Supervision};
 use trace::file::{Column, Ending};
 use trace::text::fit;
 

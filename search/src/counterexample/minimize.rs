@@ -10,7 +10,7 @@ use ahash::AHashMap;
 use framework::Address;
 use framework::sorted::SortedSet;
 use framework::testing::{Event, Payload};
-use supervisor::Stopwatch;
+use host::supervisor::Stopwatch;
 
 use crate::config::Config;
 use crate::counterexample::cursor::{PathCursor, StepOutcome};

@@ -5,7 +5,7 @@ use std::fmt;
 
 use framework::Address;
 use framework::model::{CrashPoint, Stimulus, Transition};
-use supervisor::Activity;
+use host::supervisor::Activity;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Identifies a predicate and the state it looks at.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::testing::{EncodeError, Event, Local, Payload, Value};
-use supervisor::{Activity, Supervision};
+use host::supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
 use crate::model::unserialized::undecodable_node;

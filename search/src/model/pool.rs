@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use crossbeam::utils::CachePadded;
 use framework::sorted::SortedMap;
 use framework::testing::{Event, Local};
+use host::supervisor::{Stopwatch, Supervision};
 use rayon::{ThreadPool, ThreadPoolBuilder, Yield};
-use supervisor::{Stopwatch, Supervision};
 
 use crate::model::channel;
 use crate::model::handler::{Effect, Subject};

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use portable::os::sockets::LocalStream;
+use host::os::sockets::LocalStream;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -346,7 +346,7 @@ impl Files {
             file.sync_data()
         });
         written.map_err(|error| DiskError::io(&new, error))?;
-        portable::os::files::replace(&new, &path).map_err(|error| DiskError::io(&path, error))?;
+        host::os::files::replace(&new, &path).map_err(|error| DiskError::io(&path, error))?;
         self.saved = Instant::now();
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::io::{BufReader, Read, Write};
 use std::thread;
 
-use portable::os::sockets::{self, LocalStream};
+use host::os::sockets::{self, LocalStream};
 use search::Peers;
 
 fn number(stream: &mut impl Read) -> usize {

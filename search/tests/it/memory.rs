@@ -81,7 +81,7 @@ fn hold_the_limit(cases: &[&str]) {
     let fails = |case: &&&str| {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["--exact", "memory::large_nodes_hold_the_limit", "--nocapture"]).env(CASE, case);
-        let output = command.envs(portable::ALLOCATOR_VARIABLES).output().unwrap();
+        let output = command.envs(host::ALLOCATOR_VARIABLES).output().unwrap();
         eprint!("{}", String::from_utf8_lossy(&output.stderr));
         !output.status.success()
     };

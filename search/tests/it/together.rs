@@ -4,7 +4,7 @@ use std::io::Write;
 use std::thread;
 
 use framework::testing::{Lab, LabOptions, Scenario};
-use portable::os::sockets;
+use host::os::sockets;
 use search::{Details, Peers, Report, Results, Settings, State};
 use search_tests::processes::{in_processes, words};
 use search_tests::queries::{bfs, query};

@@ -15,10 +15,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use framework::testing::{Outcome, Predicate, StepPredicate};
+use host::supervisor::{Activity, Cause, Child, Supervised, Supervisor};
 use search::{Delivery, Results, Settings, State, StepError, Verdict};
 use search_tests::queries::{bfs, random_dfs};
 use serde::{Deserialize, Serialize};
-use supervisor::{Activity, Cause, Child, Supervised, Supervisor};
 
 use self::hostile::{Deed, Hostile, Place, strike, system};
 

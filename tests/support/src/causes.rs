@@ -102,7 +102,7 @@ pub(crate) fn explained(
         if diagnosis.locatable.is_some() {
             lines.push(command("  the lines that ran: ", &format!("cargo lab locate {trace}")));
         }
-        if has_events && portable::os::process::CAN_DEBUG {
+        if has_events && host::os::process::CAN_DEBUG {
             lines.push(command("  debug: ", &format!("cargo lab debug {trace}")));
         }
     }

@@ -13,7 +13,7 @@ use std::env;
 use std::io::{self, BufRead, BufReader, Write};
 use std::sync::{Mutex, PoisonError};
 
-use portable::os::sockets::{self, LocalStream};
+use host::os::sockets::{self, LocalStream};
 use serde::Serialize;
 
 /// The variable that names the channel of a grader.
@@ -57,7 +57,7 @@ impl Channel {
 
 /// Denies other processes of this user, debuggers too, access to the memory and the open files of this one.
 pub(crate) fn close_memory() -> io::Result<()> {
-    portable::os::process::hide_memory()
+    host::os::process::hide_memory()
 }
 
 #[cfg(test)]

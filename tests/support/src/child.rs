@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use framework::testing::guard;
-use supervisor::{CancelToken, Capture, Child, Supervision};
+use host::supervisor::{CancelToken, Capture, Child, Supervision};
 use trace::file::VerdictKind;
 use trace::question::{Job, RERUN, Reply, Setup};
 
@@ -47,10 +47,10 @@ pub(crate) fn main(part: &Part, child: Child) -> ExitCode {
     if request.graded && channel::close_memory().is_err() {
         return ExitCode::from(NO_REQUEST);
     }
-    portable::os::memory::lower_watched_limit(request.memory_mib << 20);
+    host::os::memory::lower_watched_limit(request.memory_mib << 20);
     if let Some(bytes) = effort::resident_limit().filter(|bytes| *bytes < request.memory_mib << 20) {
         // The grader would kill the process a little later, and then the failure could not name its cause.
-        let _the_grader_watches_too = portable::os::memory::watch(bytes);
+        let _the_grader_watches_too = host::os::memory::watch(bytes);
     }
     if request.may_be_canceled {
         exit_when_canceled(child.cancel.clone());
@@ -131,7 +131,7 @@ pub(crate) fn context(part: &Part, test: &Test, request: Request, child: Option<
 }
 
 /// Runs the body; returns the failure of the test, if it failed. `hung` is a handler call of a run that must not happen.
-fn run_body(test: &Test, context: Context, hung: Option<supervisor::FatalInput>) -> Option<Failure> {
+fn run_body(test: &Test, context: Context, hung: Option<host::supervisor::FatalInput>) -> Option<Failure> {
     let seed = context.seed;
     let again = (test.clone(), context.clone());
     let again = Arc::new(move |hung| run_body(&again.0, again.1.clone(), Some(hung)));

@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use format::{Judgement, TestRecord};
+use host::os::terminal;
 use libtest_mimic::{Arguments, ColorSetting};
-use portable::os::terminal;
 use trace::model::line::Line;
 use trace::numbers::counted;
 use trace::text::{fit, wrapped};
@@ -289,7 +289,7 @@ impl Console {
 
 /// The `todo!` at which a test stopped: `file:line: text`.
 fn todo_of(record: &TestRecord) -> Option<String> {
-    let rest = portable::after_todo(record.message.as_ref()?)?;
+    let rest = host::after_todo(record.message.as_ref()?)?;
     let (text, place) = rest.rsplit_once(", at ")?;
     let mut place = place.split(':');
     let (file, line) = (place.next()?, place.next()?);

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use format::StageRecord;
 use framework::testing::predicate::Rule;
-use portable::os::shell::Shell;
+use host::os::shell::Shell;
+use host::supervisor::{Child, Supervision};
 use search::{Report, Settings, State};
-use supervisor::{Child, Supervision};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 

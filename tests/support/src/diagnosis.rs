@@ -209,7 +209,7 @@ impl Diagnosis {
         let commands = match &self.trace {
             Some(trace) => {
                 let mut commands = vec![format!("Step through it: cargo lab show {trace}")];
-                if portable::os::process::CAN_DEBUG {
+                if host::os::process::CAN_DEBUG {
                     commands.push(format!("Debug it:        cargo lab debug {trace}"));
                 }
                 commands

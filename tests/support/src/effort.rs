@@ -54,7 +54,7 @@ pub(crate) fn resident_limit() -> Option<u64> {
 
 /// Returns the least limit that this process has inherited, on its resident memory or on its address space.
 pub(crate) fn granted_memory() -> Option<u64> {
-    resident_limit().into_iter().chain(portable::os::memory::address_space().hard).min()
+    resident_limit().into_iter().chain(host::os::memory::address_space().hard).min()
 }
 
 /// Searches. The result depends on no clock.

@@ -263,5 +263,5 @@ impl Hunt {
 }
 
 fn cpu_time() -> Duration {
-    portable::os::usage::own_cpu_time().unwrap_or_default()
+    host::os::usage::own_cpu_time().unwrap_or_default()
 }

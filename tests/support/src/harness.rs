@@ -10,8 +10,8 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use format::{Header, Judgement, Line, TestRecord, VERSION};
+use host::supervisor::{CancelToken, Child};
 use libtest_mimic::{Arguments, FormatSetting, Trial};
-use supervisor::{CancelToken, Child};
 use trace::file::{TestOrigin, VerdictKind};
 use trace::text::{self, UNCUT};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};

@@ -40,8 +40,8 @@ impl Locator {
     fn start(root: PathBuf) -> Self {
         let (wanted, failures) = mpsc::channel::<Wanted>();
         let thread = thread::spawn(move || {
-            portable::os::process::lower_thread_priority();
-            tools::cargo::build_in_background();
+            host::os::process::lower_thread_priority();
+            host::shell::cargo::build_in_background();
 
             let mut clearest = Clearest::default();
             let mut explained = BTreeMap::new();

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use host::shell::Reminder;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use search::Progress;
-use tools::Reminder;
 use trace::numbers::{counted, grouped};
 use trace::text::fit;
 

@@ -42,7 +42,7 @@ impl Places {
 
     /// A path for a command that runs in the workspace.
     pub(crate) fn shown(&self, path: &Path) -> String {
-        portable::os::files::shown(path.strip_prefix(&self.root).unwrap_or(path))
+        host::os::files::shown(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
     /// The path of the trace that a record names, for such a command.

@@ -5,10 +5,10 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use host::supervisor::Capture;
 use replayer::Ground;
 use search::record::{Asked, system_of};
 use search::{CancelToken, Settings, State};
-use supervisor::Capture;
 use trace::file::TestOrigin;
 use trace::question::{Job, Reply, Setup, StageLimits};
 

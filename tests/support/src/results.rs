@@ -67,7 +67,7 @@ impl Store {
         ] {
             let temporary = self.folder.join(format!(".{name}"));
             fs::write(&temporary, text)?;
-            portable::os::files::replace(&temporary, &self.folder.join(name))?;
+            host::os::files::replace(&temporary, &self.folder.join(name))?;
         }
         Ok(())
     }

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use framework::testing::System;
 use framework::testing::predicate::Rule;
+use host::supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use runner::{Ending, Mode, Observer, Run, Running, RunningHandler, Settings};
 use search::State;
-use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use trace::file::VerdictKind;
 
 use crate::context::Context;

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use std::sync::{Mutex, mpsc};
 use std::thread;
 
-use supervisor::CancelToken;
+use host::supervisor::CancelToken;
 
 use crate::context::locked;
 
@@ -15,7 +15,7 @@ pub(crate) fn jobs_of_machine(memory_mib: u64, cores: Option<usize>) -> usize {
     let available = thread::available_parallelism().map_or(1, NonZero::get);
     jobs(
         cores.map_or(available, |cores| cores.min(available)),
-        supervisor::limit_of_machine() >> 20,
+        host::supervisor::limit_of_machine() >> 20,
         memory_mib,
     )
 }

@@ -5,10 +5,10 @@ use std::thread;
 use framework::Address;
 use framework::testing::predicate::{Bearing, Rule};
 use framework::testing::{Event, guard};
+use host::supervisor::Stopwatch;
 use replayer::{Inquiry, symptom};
 use runner::{FailureKind, TimedEvent};
 use search::{Settings, State, Trace, Verdict};
-use supervisor::Stopwatch;
 
 use crate::context::Context;
 use crate::diagnosis::{cause_of_rule, cause_of_verdict};

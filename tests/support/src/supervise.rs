@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
-use supervisor::{CancelToken, Cause, Death, Output, Supervisor};
+use host::supervisor::{CancelToken, Cause, Death, Output, Supervisor};
 use trace::file::VerdictKind;
 
 use crate::channel;
@@ -57,7 +57,7 @@ pub(crate) fn run(
         time: Some(limit),
         handler_time: HANDLER_TIME.mul_f64(request.time),
         cancel: cancel.clone(),
-        progress: Some(Arc::new(move |now: &supervisor::Progress| {
+        progress: Some(Arc::new(move |now: &host::supervisor::Progress| {
             *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(*now);
             if let Some(progress) = &progress {
                 progress(&live::line(stage(live.as_deref()).as_ref(), now));
@@ -94,7 +94,7 @@ pub(crate) fn run(
     // A run that was stopped before a fatal handler has the trace, and the supervisor knows the cause.
     if let (Ok(_), None, None, Some(death)) =
         (&supervised.result, &answer.stage, &supervised.unrepeated, supervised.deaths.last())
-        && death.at.as_ref().is_some_and(|at| at.activity == supervisor::Activity::Handler)
+        && death.at.as_ref().is_some_and(|at| at.activity == host::supervisor::Activity::Handler)
     {
         answer.failure = Some(died(death, request.memory_mib).with_events_of(answer.failure));
     }

@@ -1,14 +1,14 @@
 //! A search that is configured in code, with an introduction for newcomers.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode as ProcessExitCode;
 use std::{env, io};
 
 use explainer::Build;
 use framework::testing::predicate::Rule;
 use framework::testing::{Predicate, System};
+use host::shell::{Console, ExitCode, Workspace};
 use search::{Query, Results, Settings, State, Verdict};
-use shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
 use trace::file::Origin;
 use trace::text::{self, Layout};
@@ -107,7 +107,7 @@ impl Demo {
             }
         };
         if let Some(file) = &mut trace {
-            trace::code::complete(file, &source_root(console));
+            trace::code::complete(file, &source_root());
         }
         let saved = trace.as_ref().and_then(|trace| save(trace, path, console));
         let found = matches!(results.verdict, Verdict::Violated { .. }) && trace.is_some();
@@ -130,12 +130,13 @@ impl Demo {
         let states = trace::numbers::counted(results.stats.states, "state");
         lines.push(format!("searched {states} in {}", trace::numbers::seconds(results.stats.elapsed)));
         if let Some(trace) = trace {
-            let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
+            let show =
+                saved.map(|path| format!("{} show {}", host::shell::program(), host::shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
             let layout = Layout { max_lines: EVENT_LINES, width, next: Vec::new() };
             lines.extend(text::account(&trace, &layout));
             lines.extend(
-                explainer::explain(trace, None, &source_root(console), &Build::Never)
+                explainer::explain(trace, None, &source_root(), &Build::Never)
                     .conclusion(&Layout { next, ..layout }),
             );
         }
@@ -144,8 +145,9 @@ impl Demo {
 }
 
 /// The workspace with the demo's source, which need not be the one around the current folder.
-fn source_root(console: &Console<'_>) -> PathBuf {
-    Workspace::of_this_program().map_or_else(|_| console.here.clone(), |workspace| workspace.root)
+fn source_root() -> PathBuf {
+    let installed_from = |_| Workspace::of_project(Path::new(env!("CARGO_MANIFEST_DIR")));
+    Workspace::of_this_program().unwrap_or_else(installed_from).root
 }
 
 fn save(trace: &TraceFile, path: Option<PathBuf>, console: &mut Console<'_>) -> Option<String> {

@@ -11,8 +11,8 @@ use std::io::{self, Write};
 use std::process::ExitCode as ProcessExitCode;
 
 use explainer::{Answer, Found};
-use shell::{Console, ExitCode};
-use supervisor::{CancelToken, Child, Supervision};
+use host::shell::{Console, ExitCode};
+use host::supervisor::{CancelToken, Child, Supervision};
 use trace::text::columns;
 
 pub use demo::Demo;
@@ -82,8 +82,8 @@ pub fn answer_search(
     let Ending { code, ends_at_goal } =
         run(&process, &mut Console { width, ..Console::buffered(&mut out, &mut err, here) }, &mut found);
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let answer = shell::Answer { code: code.number(), out: text(out), err: text(err) };
-    let answer = Answer { rest: shell::SearchAnswer { answer, ends_at_goal }, found };
+    let answer = host::shell::Answer { code: code.number(), out: text(out), err: text(err) };
+    let answer = Answer { rest: host::shell::SearchAnswer { answer, ends_at_goal }, found };
     child.finish(&serde_json::to_vec(&answer).map_err(io::Error::other)?)
 }
 

@@ -1,4 +1,4 @@
-//! Serves as cargo's `RUSTC_WRAPPER`; `portable::counters` says why.
+//! Serves as cargo's `RUSTC_WRAPPER`; `host::counters` says why.
 
 use std::ffi::OsStr;
 use std::process::Command;

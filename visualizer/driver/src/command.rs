@@ -13,8 +13,8 @@ use child::job::{Job, NoScenario, SearchOption};
 use child::{Ending, Process};
 use explainer::Found;
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
-use supervisor::{Activity, CancelToken, Supervision};
+use host::shell::{Console, ExitCode};
+use host::supervisor::{Activity, CancelToken, Supervision};
 
 pub use self::given::Prepared;
 use self::prepare::prepare;
@@ -99,7 +99,7 @@ fn limit_memory(request: &Request) {
             _ => {}
         }
     }
-    supervisor::limit_memory_of_search(max_memory, threads);
+    host::supervisor::limit_memory_of_search(max_memory, threads);
 }
 
 /// Reports that a system cannot be built.
@@ -108,7 +108,7 @@ fn without_system(problem: &NoScenario, lab: &dyn Lab, verb: Verb, console: &mut
     match problem {
         NoScenario::Panicked { .. } => ExitCode::HandlerPanicked,
         NoScenario::Refused(_) => {
-            let help = format!("{} --help", shell::command(verb.word(), lab.name()));
+            let help = format!("{} --help", host::shell::command(verb.word(), lab.name()));
             let _reader_is_gone = writeln!(console.err, "\nFor more information, try `{help}`.");
             ExitCode::Usage
         }

@@ -1,7 +1,7 @@
 //! The exit code of a search.
 
+use host::shell::ExitCode;
 use search::{Budget, Conclusion, Report, Verdict};
-use shell::ExitCode;
 
 /// The exit code of a whole query. Of several failures, the first decides.
 pub(crate) fn conclusion_code(report: &Report) -> ExitCode {

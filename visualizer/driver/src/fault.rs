@@ -1,8 +1,8 @@
 //! The faults of handlers that do not depend on what they compute: the doctor names them first.
 
+use host::shell::ExitCode;
 use search::Verdict;
 use serde::Serialize;
-use shell::ExitCode;
 
 /// The kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

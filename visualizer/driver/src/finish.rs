@@ -55,9 +55,9 @@ impl<'a> Report<'a> {
 #[cfg(test)]
 mod tests {
     use framework::testing::{Outcome, Predicate};
+    use host::shell::ExitCode;
     use models::register::Server;
     use search::{Liveness, Query, Settings};
-    use shell::ExitCode;
 
     use super::*;
     use crate::ending::conclusion_code;

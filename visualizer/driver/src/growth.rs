@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use framework::Address;
 use framework::testing::{Lab, LabOptions, System};
+use host::supervisor::{Activity, FatalInput, Noted, Supervision};
 use runner::{Failure, FailureKind, Observer, Run, Running, RunningHandler, Settings};
-use supervisor::{Activity, FatalInput, Noted, Supervision};
 
 use crate::fault::Fault;
 use crate::set_up;

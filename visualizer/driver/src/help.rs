@@ -35,7 +35,7 @@ pub(crate) fn shorten(command: Command, lab: &dyn Lab, verb: &str) -> Command {
     let examples = examples(lab, verb);
     command
         .after_help(examples.clone())
-        .after_long_help(format!("{examples}\n\n{}", shell::ExitCode::table()))
+        .after_long_help(format!("{examples}\n\n{}", host::shell::ExitCode::table()))
 }
 
 fn examples(lab: &dyn Lab, verb: &str) -> String {
@@ -54,7 +54,7 @@ fn examples(lab: &dyn Lab, verb: &str) -> String {
         ];
     }
 
-    let command = shell::command(verb, lab.name());
+    let command = host::shell::command(verb, lab.name());
     let width = examples.iter().map(|(options, _)| options.len()).max().unwrap_or_default();
     let lines =
         examples.iter().map(|(options, purpose)| format!("\n  {command} {options:width$}  # {purpose}"));

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use host::shell::ExitCode;
 use search::{Coverage, Obligation, Reach, Reduction, Results, Verdict};
 use serde::Serialize;
-use shell::ExitCode;
 
 use crate::{finish, missed};
 

@@ -81,8 +81,8 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
         return Some(code);
     }
     if let Some(job) = replayer::debug_job() {
-        let silence = supervisor::Capture::start().ok();
-        let ground = live::ground(lab, &job, supervisor::Supervision::none());
+        let silence = host::supervisor::Capture::start().ok();
+        let ground = live::ground(lab, &job, host::supervisor::Supervision::none());
         replayer::debug(ground.map(|(ground, _)| ground), &job, silence);
     }
     let args: Vec<OsString> = env::args_os().skip(1).collect();
@@ -90,7 +90,7 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
         return Some(command::join(lab, &args[1..]).into());
     }
     if args.first().is_some_and(cluster::is_command) {
-        return Some(shell::on_terminal(|console| cluster::run(lab, gateway, &args, console)).into());
+        return Some(host::shell::on_terminal(|console| cluster::run(lab, gateway, &args, console)).into());
     }
     supervised(|child| {
         if child.request.is_empty() {

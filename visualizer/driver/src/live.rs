@@ -6,10 +6,10 @@ use child::job;
 use framework::Address;
 use framework::testing::predicate::Rule;
 use framework::testing::{Envelope, Lab, Local, Scenario};
+use host::supervisor::{Activity, Supervision};
 use replayer::{Ground, delivery_of};
 use search::record::Asked;
 use search::{CancelToken, State};
-use supervisor::{Activity, Supervision};
 use trace::file::{Encoded, TraceFile};
 use trace::question::{Job, Reply, Setup};
 

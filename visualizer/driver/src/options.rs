@@ -119,7 +119,7 @@ fn names_with(wanted: Trait, definitions: &[Definition]) -> Vec<&'static str> {
 /// Returns the command line of `search`, `doctor` or `explore`, without the lab.
 pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
     let definitions = definitions(lab, verb);
-    let command = Command::new(verb).bin_name(shell::command(verb, lab.name())).no_binary_name(true);
+    let command = Command::new(verb).bin_name(host::shell::command(verb, lab.name())).no_binary_name(true);
     let command =
         with_system_options(command.about(lab.about()).max_term_width(100).args_override_self(true));
     let command =
@@ -141,12 +141,12 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
 /// Parses the arguments after `cargo lab search <lab>`, or after another command. An error may also be a request for help.
 pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Result<Request, clap::Error> {
     let mut command = command(lab, verb);
-    let mut matches = shell::parse(&mut command, args)?;
+    let mut matches = host::shell::parse(&mut command, args)?;
 
     let implied = if verb == "search" { small_system(lab, &command, &matches) } else { Vec::new() };
     if !implied.is_empty() {
         let all = implied.iter().map(OsString::from).chain(args.iter().cloned());
-        matches = shell::parse(&mut command, &Vec::from_iter(all))?;
+        matches = host::shell::parse(&mut command, &Vec::from_iter(all))?;
     }
 
     match request(lab, verb, &command, &matches) {
@@ -192,7 +192,7 @@ fn request(
     if verb == "doctor" {
         let refused = [&names_with(Trait::NotForDoctor, &definitions)[..], &NOT_FOR_DOCTOR].concat();
         if let Some(Argument { name, .. }) = arguments.iter().find(|it| refused.contains(&it.name.as_str())) {
-            let program = shell::program();
+            let program = host::shell::program();
             return Err(format!(
                 "`{program} doctor` only counts all states, in the memory of one process; leave `--{name}` out"
             ));
@@ -214,7 +214,7 @@ fn request(
         secret_folder: PathBuf::new(),
         json: false,
         trace: None,
-        command: shell::line(&shell::command(verb, lab.name()), &Argument::words(&arguments)),
+        command: host::shell::line(&host::shell::command(verb, lab.name()), &Argument::words(&arguments)),
         arguments,
         implied: Vec::new(),
     };
@@ -363,8 +363,7 @@ fn processes(text: &str) -> Result<usize, String> {
 }
 
 fn read(path: &PathBuf) -> Result<String, String> {
-    let text =
-        portable::read_text(path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
+    let text = host::read_text(path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
     if text.lines().map(str::trim).all(|line| line.is_empty() || line.starts_with('#')) {
         return Err(format!(
             "`{}` names no host; write one address per line, such as `10.0.0.1:7000`",

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
-use portable::os::sockets;
+use host::os::sockets;
+use host::supervisor::{Progress, Supervision};
 use search::{Lost, Peers, Query, Share};
-use supervisor::{Progress, Supervision};
 use trace::numbers::{counted, rough};
 
 use crate::options::{Argument, Request};
@@ -36,7 +36,7 @@ pub(crate) struct Together {
 impl Together {
     /// Starts the other processes of a search on this machine, and waits for those on others.
     pub(crate) fn start(request: &Request, supervision: &'static Supervision) -> Result<Self, String> {
-        portable::os::require_unix("a search with several processes").map_err(|error| error.to_string())?;
+        host::os::require_unix("a search with several processes").map_err(|error| error.to_string())?;
 
         let hosts = request.hosts.as_deref().unwrap_or_default();
         let this = env::current_exe().map_err(|error| error.to_string())?;
@@ -81,7 +81,7 @@ impl Together {
         query.peers.clone_from(&self.peers);
 
         let settings = &mut query.settings;
-        let memory = settings.max_memory.unwrap_or_else(supervisor::default_limit);
+        let memory = settings.max_memory.unwrap_or_else(host::supervisor::default_limit);
         let cores = thread::available_parallelism().map_or(1, std::num::NonZero::get);
         settings.max_memory = Some(memory / processes as u64);
         settings.threads.get_or_insert((cores / processes).max(1));

@@ -129,8 +129,9 @@ impl Check {
     pub fn of(protocol: &dyn Lab, mut options: LabOptions) -> Self {
         let given = options.clone();
         let known = Vec::from_iter(protocol.options().iter().map(|option| option.name));
-        let is_known =
-            |name: &str| known.contains(&name) || [shell::LINKS_OPTION, shell::DRIFT_OPTION].contains(&name);
+        let is_known = |name: &str| {
+            known.contains(&name) || [host::shell::LINKS_OPTION, host::shell::DRIFT_OPTION].contains(&name)
+        };
         if let Some(name) = given.own.keys().find(|name| !is_known(name)) {
             panic!("`{}` has no option `{name}`; its options are {known:?}", protocol.name());
         }
@@ -391,7 +392,8 @@ impl Check {
         assert!(!self.job.setup.scenario.system.is_empty(), "the model has no nodes");
         notices::warn_if_unoptimized();
         let test = test_name();
-        self.job.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
+        self.job.command =
+            test.iter().map(|test| format!("cargo test {}", host::shell::quoted(test))).collect();
         let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
         self.job.query.on_weaker_links =

@@ -15,7 +15,7 @@ pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
 
 /// Returns the prefix of the inner crates' names in this build.
 pub(crate) fn own_prefix() -> &'static str {
-    if shell::PACKAGE.starts_with(PACKAGE_PREFIX) { PACKAGE_PREFIX } else { "" }
+    if host::shell::PACKAGE.starts_with(PACKAGE_PREFIX) { PACKAGE_PREFIX } else { "" }
 }
 
 /// Returns the profile for a project's manifest. Cargo ignores the profiles of dependencies.

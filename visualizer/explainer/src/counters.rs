@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
-use portable::counters;
-use tools::cargo::{self, Diagnostics};
-use tools::{ExitCode, Problem};
+use host::counters;
+use host::shell::cargo::{self, Diagnostics};
+use host::shell::{ExitCode, Problem};
 use trace::file::relative_path;
 
 /// The folder of the profiles.
@@ -60,7 +60,7 @@ pub fn read(
         let why = String::from_utf8_lossy(&output.stderr);
         return Err((ExitCode::Internal, format!("cannot read the coverage data: {why}")));
     }
-    let canonical = portable::os::files::canonical(root).map_err(internal("find the workspace"))?;
+    let canonical = host::os::files::canonical(root).map_err(internal("find the workspace"))?;
     let region = |line: &str| {
         let mut words = line.splitn(5, '\t');
         let (pair, count) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);

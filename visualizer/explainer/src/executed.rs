@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use std::{fs, process, thread};
 
-use tools::{ExitCode, Problem};
+use host::shell::{ExitCode, Problem};
 use trace::TraceFile;
 use trace::code::Executed;
 use trace::question::{Counting, DEBUG, Job};

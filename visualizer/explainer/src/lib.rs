@@ -10,7 +10,7 @@ mod target;
 
 use std::path::{Path, PathBuf};
 
-use tools::{ExitCode, Problem};
+use host::shell::{ExitCode, Problem};
 use trace::question::Counting;
 use trace::text::{self, Explanation, Layout};
 use trace::{Model, TraceFile, code};
@@ -96,7 +96,7 @@ fn add_lines(
     let (executed, effects) = executed::executed(trace, &suspects, root, tools)?;
     code::add_executed(trace, &executed, root);
     saved
-        .map(|path| trace.save_with(path, portable::output::edit))
+        .map(|path| trace.save_with(path, host::output::edit))
         .transpose()
         .map_err(|error| (ExitCode::Internal, error.to_string()))?;
     Ok(effects)

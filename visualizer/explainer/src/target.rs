@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use tools::{ExitCode, Problem, cargo};
+use host::shell::{ExitCode, Problem, cargo};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use shell::Workspace;
+use host::shell::Workspace;
 
 /// The commands whose first argument is a lab.
 const OF_LAB: [&str; 4] = ["search", "doctor", "explore", "prove"];

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Arg, Command, value_parser};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use crate::launch;
 
@@ -49,7 +49,7 @@ pub(crate) fn run_in_folder(args: &[OsString], option: &str, console: &mut Conso
         let folder = folder.display();
         console.error(format_args!(
             "no cluster was started in `{folder}`; `{} --dir {folder}` starts one",
-            shell::command("up", "<lab>")
+            host::shell::command("up", "<lab>")
         ));
         return Some(ExitCode::NotRunning);
     }

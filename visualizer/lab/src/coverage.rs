@@ -8,8 +8,8 @@ use std::{fs, process};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
-use portable::output;
-use shell::{Console, ExitCode, Problem, Workspace};
+use host::output;
+use host::shell::{Console, ExitCode, Problem, Workspace};
 use trace::{code, text};
 
 /// The count of each line that has code, by file.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io, process};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use portable::os::process::{DEBUGGERS, exec};
-use shell::{Console, ExitCode, Workspace};
+use host::os::process::{DEBUGGERS, exec};
+use host::shell::{Console, ExitCode, Workspace};
 use trace::file::{Happening, Site};
 use trace::question::{BREAKPOINT, DEBUG, Job};
 use trace::text::one_line;
@@ -61,7 +61,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
 
 fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (ExitCode, String)> {
     let usage = |problem: String| (ExitCode::Usage, problem);
-    portable::os::require_unix("`debug`").map_err(|refusal| usage(refusal.to_string()))?;
+    host::os::require_unix("`debug`").map_err(|refusal| usage(refusal.to_string()))?;
 
     let path = console.choose_trace(matches.get_one("file"))?;
     let path = console.trace_file(&path);
@@ -138,7 +138,7 @@ fn prepare(folder: &Path, program: &Path, job: &Job, handler: Option<&Site>) -> 
     fs::create_dir_all(folder)?;
     fs::write(folder.join("job.json"), serde_json::to_vec(job)?)?;
     let _not_there = fs::remove_file(folder.join("program"));
-    portable::os::files::symlink(program, &folder.join("program"))?;
+    host::os::files::symlink(program, &folder.join("program"))?;
     let mut gdb = format!("{GDB_SETTINGS}tbreak {BREAKPOINT}\n");
     let mut lldb = format!("breakpoint set --func-regex {BREAKPOINT}");
     match handler {

@@ -1,7 +1,7 @@
 //! Prints a trace that a driver has found, with its explanation.
 
 use explainer::{Build, Found, explain, has_suspect};
-use shell::{Console, Standalone, Workspace};
+use host::shell::{Console, Standalone, Workspace};
 use trace::text::Layout;
 
 /// Prints the report, the explanation and the next commands. `may_build` says whether cargo may build the lab with coverage counters.
@@ -20,9 +20,10 @@ pub fn print_found(found: Found, may_build: bool, console: &mut Console<'_>) -> 
     }
     // The trace of a goal is only saved on request.
     let saving = saved.is_none().then(|| format!("{} --trace trace.json", trace.origin.command));
-    let file = shell::quoted(saved.as_deref().unwrap_or("trace.json"));
+    let file = host::shell::quoted(saved.as_deref().unwrap_or("trace.json"));
     let verbs = ["show"].into_iter().chain(can_locate.then_some("locate"));
-    let next = saving.into_iter().chain(verbs.map(|verb| format!("{} {verb} {file}", shell::program())));
+    let next =
+        saving.into_iter().chain(verbs.map(|verb| format!("{} {verb} {file}", host::shell::program())));
     let layout = Layout { next: next.collect(), width: console.width, ..Layout::default() };
     let root = Workspace::find(&console.here).unwrap_or_else(|_| Workspace::of_project(&console.here)).root;
     let path = saved.map(|saved| console.here.join(saved));

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::{env, fs};
 
-use shell::{Console, ExitCode, Workspace};
+use host::shell::{Console, ExitCode, Workspace};
 
 use crate::{launch, supervise};
 
@@ -72,7 +72,7 @@ pub(crate) fn of_benchmark(args: &[OsString], console: &mut Console<'_>) -> Exit
 /// Returns the newest build of a program in this program's target folder.
 fn built(name: &str) -> Option<PathBuf> {
     let target = env::current_exe().ok()?.parent()?.parent()?.to_owned();
-    let file = portable::os::files::program_file(name);
+    let file = host::os::files::program_file(name);
     let builds = ["debug", "release"].into_iter().map(|profile| target.join(profile).join(&file));
     builds.filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path))).max().map(|(_, path)| path)
 }

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-use portable::os::{files, process};
-use shell::cargo::{self, Diagnostics};
-use shell::{Console, ExitCode, Standalone, Workspace};
+use host::os::{files, process};
+use host::shell::cargo::{self, Diagnostics};
+use host::shell::{Console, ExitCode, Standalone, Workspace};
 
 use crate::help;
 use packages::{LabProgram, Packages};

@@ -29,10 +29,10 @@ mod supervise;
 
 pub use command::{Viewer, about, command, run};
 pub use found::print_found;
+pub use host::shell::cargo::built_program;
 pub use launch::{driver_of, viewer};
 pub use origin::program_of;
 pub use progress::LiveLine;
-pub use shell::cargo::built_program;
 pub use subcommands::{Subcommand, run_subcommand, with_subcommands};
 pub use supervise::run as supervise;
 pub use supervise::{listen_for_interrupts, may_build_lines};

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use explainer::{Build, Tools};
+use host::shell::{Console, ExitCode, Problem, Workspace};
 use serde_json::json;
-use shell::{Console, ExitCode, Problem, Workspace};
 use trace::file::{Site, SiteKind};
 use trace::numbers::counted;
 use trace::text::Place;

@@ -3,8 +3,8 @@
 use std::env;
 use std::path::PathBuf;
 
-use shell::cargo::{self, Diagnostics};
-use shell::{Console, ExitCode, Workspace};
+use host::shell::cargo::{self, Diagnostics};
+use host::shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
 
 use crate::launch;
@@ -20,7 +20,7 @@ pub fn program_of(
     console: &mut Console<'_>,
 ) -> Result<PathBuf, ExitCode> {
     match trace.test() {
-        Some(_) if shell::Standalone::get().is_none() => build(trace, false, otherwise, console),
+        Some(_) if host::shell::Standalone::get().is_none() => build(trace, false, otherwise, console),
         _ => launch::driver_of(&trace.origin.lab, otherwise, console),
     }
 }

@@ -1,7 +1,7 @@
 //! The help of `cargo lab` itself, which groups the commands by who needs them.
 
 use clap::Command;
-use shell::ExitCode;
+use host::shell::ExitCode;
 
 /// The commands of each group. `-h` describes those of the first, and only names the others.
 const GROUPS: [(&str, &[&str]); 5] = [

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use host::supervisor::{Progress, ProgressCallback};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use supervisor::{Progress, ProgressCallback};
 use trace::numbers::{bytes, counted, grouped, seconds};
 
 /// The line; dropping it erases it.

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use shell::{Console, ExitCode, Workspace};
+use host::shell::{Console, ExitCode, Workspace};
 
 use crate::{help, launch};
 

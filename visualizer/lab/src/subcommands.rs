@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::{ArgMatches, Command};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 /// The definition of a command, and what runs it.
 pub type Subcommand<R> = (fn() -> Command, R);
@@ -11,7 +11,7 @@ pub type Subcommand<R> = (fn() -> Command, R);
 /// Returns the command line with the commands of a table.
 pub fn with_subcommands<R>(table: &[Subcommand<R>]) -> Command {
     Command::new("lab")
-        .bin_name(shell::program())
+        .bin_name(host::shell::program())
         .no_binary_name(true)
         .max_term_width(100)
         .subcommand_required(true)
@@ -26,7 +26,7 @@ pub fn run_subcommand<R>(
     console: &mut Console<'_>,
     run: impl FnOnce(&R, &ArgMatches, &mut Console<'_>) -> ExitCode,
 ) -> ExitCode {
-    let matches = match shell::parse(&mut with_subcommands(table), args) {
+    let matches = match host::shell::parse(&mut with_subcommands(table), args) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 use explainer::Answer;
-use shell::{Console, ExitCode, SearchAnswer};
-use supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Supervisor};
+use host::shell::{Console, ExitCode, SearchAnswer};
+use host::supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Supervisor};
 use trace::numbers::counted;
 use trace::text;
 
@@ -96,7 +96,7 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
         let _nobody_reads = writeln!(
             console.err,
             "note: what nodes print is shown only under the events of a trace, and in `{} explore`",
-            shell::program()
+            host::shell::program()
         );
     }
     account_for_deaths(supervised, code, ends_at_goal, console)

@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 use child::Process;
 use driver::PreparedSearch;
 use explainer::Found;
+use host::shell::{Console, ExitCode};
+use host::supervisor::{Child, Progress};
 use prover::{Growth, Prover, Stop};
 use search::{Results, Settings, State, Status, Verdict};
 use serde::{Deserialize, Serialize};
-use shell::{Console, ExitCode};
-use supervisor::{Child, Progress};
 use trace::text::in_words;
 
 use crate::provable::Provable;
@@ -57,7 +57,7 @@ pub(crate) enum Outcome {
     /// The code lacks these features, which the user has asked for.
     Lacks(Vec<String>),
     /// A failure or an error, as `search` reports it.
-    Failed(explainer::Answer<shell::Answer>),
+    Failed(explainer::Answer<host::shell::Answer>),
 }
 
 impl Outcome {
@@ -104,7 +104,7 @@ pub(crate) fn answer(provable: &dyn Provable, args: &[OsString], child: Child) -
 
     let outcome = outcome.unwrap_or_else(|code| {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let rest = shell::Answer { code: code.number(), out: text(&out), err: text(&err) };
+        let rest = host::shell::Answer { code: code.number(), out: text(&out), err: text(&err) };
         Outcome::Failed(explainer::Answer { rest, found })
     });
     child.finish(&serde_json::to_vec(&outcome)?)
@@ -219,7 +219,7 @@ impl Attempt<'_, '_> {
 
 /// Returns whether a panic is that of a `todo!` or an `unimplemented!`.
 fn is_unwritten(panic: &str) -> bool {
-    panic.contains(portable::TODO) || panic.contains("not implemented")
+    panic.contains(host::TODO) || panic.contains("not implemented")
 }
 
 fn hint(growth: Growth) -> String {
@@ -251,12 +251,12 @@ impl Limits<'_> {
         self.next_look = elapsed + LOOK;
 
         let Settings { supervision, cancel, max_time, max_memory, .. } = self.settings;
-        let bytes = supervisor::resident().unwrap_or_default();
+        let bytes = host::supervisor::resident().unwrap_or_default();
         supervision.progress(&Progress { states, bytes, elapsed, ..Progress::default() });
 
         if cancel.is_canceled() {
             self.reached = Some(ExitCode::Canceled);
-        } else if bytes > max_memory.unwrap_or_else(supervisor::default_limit) {
+        } else if bytes > max_memory.unwrap_or_else(host::supervisor::default_limit) {
             self.reached = Some(ExitCode::MemorySpent);
         } else if max_time.is_some_and(|max| elapsed > max) {
             self.reached = Some(ExitCode::BudgetSpent);

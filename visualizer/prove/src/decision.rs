@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{env, io};
 
-use shell::ExitCode;
-use supervisor::{CancelToken, Cause, Progress, Supervisor};
+use host::shell::ExitCode;
+use host::supervisor::{CancelToken, Cause, Progress, Supervisor};
 use trace::text;
 
 use crate::attempt::{Method, Outcome, Task};

@@ -33,7 +33,7 @@ pub fn main(provable: &dyn Provable) -> ExitCode {
         return code;
     }
 
-    let code = shell::on_terminal(|console| {
+    let code = host::shell::on_terminal(|console| {
         console.width = trace::text::columns(io::stdout().is_terminal());
         match options::parse(provable, &args) {
             Ok(request) => series::run(&request, console),

@@ -39,7 +39,7 @@ pub(crate) struct Request {
 impl Request {
     /// Returns the command line with these options.
     pub(crate) fn command(&self, verb: &str, arguments: &Arguments) -> String {
-        shell::line(&shell::command(verb, self.lab), &words(arguments))
+        host::shell::line(&host::shell::command(verb, self.lab), &words(arguments))
     }
 }
 
@@ -59,7 +59,7 @@ fn definition(provable: &dyn Provable) -> Command {
     names.extend(lab.options().iter().map(|option| option.name));
 
     let mut command = Command::new("prove")
-        .bin_name(shell::command("prove", lab.name()))
+        .bin_name(host::shell::command("prove", lab.name()))
         .about(lab::PROVE_ABOUT)
         .no_binary_name(true)
         .max_term_width(100)
@@ -90,7 +90,7 @@ fn definition(provable: &dyn Provable) -> Command {
 /// Parses the arguments. An error may also be a request for help.
 pub(crate) fn parse(provable: &dyn Provable, args: &[OsString]) -> Result<Request, clap::Error> {
     let mut command = definition(provable);
-    let matches = shell::parse(&mut command, args)?;
+    let matches = host::shell::parse(&mut command, args)?;
 
     let mut given = Arguments::new();
     let mut passed_on = Vec::new();

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
+use host::shell::{Console, ExitCode};
 use serde_json::{Value, json};
-use shell::{Console, ExitCode};
 use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 
@@ -171,7 +171,10 @@ pub(crate) fn conclude(
     console.written(written, decisive.map_or(ExitCode::Success, Row::code))
 }
 
-fn print_failure(answer: &explainer::Answer<shell::Answer>, console: &mut Console<'_>) -> io::Result<()> {
+fn print_failure(
+    answer: &explainer::Answer<host::shell::Answer>,
+    console: &mut Console<'_>,
+) -> io::Result<()> {
     console.print(&[""])?;
     for found in &answer.found {
         lab::print_found(found.clone(), lab::may_build_lines(), console)?;

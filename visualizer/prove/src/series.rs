@@ -8,9 +8,9 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
+use host::shell::{Console, ExitCode};
+use host::supervisor::{CancelToken, Progress};
 use lab::LiveLine;
-use shell::{Console, ExitCode};
-use supervisor::{CancelToken, Progress};
 use trace::numbers::bytes;
 use trace::text;
 
@@ -90,7 +90,7 @@ struct Series<'a> {
 impl<'a> Series<'a> {
     fn new(request: &'a Request, width: usize) -> Self {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
-        let memory = request.max_memory.unwrap_or_else(supervisor::default_limit);
+        let memory = request.max_memory.unwrap_or_else(host::supervisor::default_limit);
         let fitting = usize::try_from(memory / MEMORY_OF_ROW).unwrap_or(usize::MAX);
         let workers = cores.min(fitting).min(request.systems.len()).max(1);
 

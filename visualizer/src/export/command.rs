@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValue;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use portable::output;
-use shell::Console;
-use shell::ExitCode;
+use host::output;
+use host::shell::Console;
+use host::shell::ExitCode;
 use trace::model::Model;
 use trace::model::expression::Expression;
 use trace::model::label::count;

@@ -7,7 +7,7 @@ use std::sync::mpsc::{self, Receiver, TryRecvError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use supervisor::{CancelToken, Progress, Supervised as Outcome, Supervisor, address_space};
+use host::supervisor::{CancelToken, Progress, Supervised as Outcome, Supervisor, address_space};
 use trace::question::{Ask, Job, Reply};
 use trace::text::one_line;
 
@@ -155,7 +155,7 @@ impl Engine for Inside {
     fn start(&self, job: Job) -> Running {
         let (send, done) = mpsc::channel();
         let cancel = CancelToken::default();
-        let reply = driver::perform(self.0.as_ref(), &job, &cancel, supervisor::Supervision::none())
+        let reply = driver::perform(self.0.as_ref(), &job, &cancel, host::supervisor::Supervision::none())
             .and_then(|reply| verified(&reply).map(|()| reply));
         send.send(reply).unwrap();
         Running { done, cancel, progress: Arc::default(), begun: Instant::now() }

@@ -1,6 +1,6 @@
 //! Decides whether today's code still has the failure of a saved trace.
 
-use shell::ExitCode;
+use host::shell::ExitCode;
 use trace::file::{TraceFile, VerdictKind};
 use trace::question::{Job, RERUN, Reply, Setup};
 use trace::text::{fit, one_line, verdict};

@@ -101,7 +101,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     }
     let same = same_start.then(|| differing.unwrap_or(ran));
     if !same_start {
-        said.push(format!("`{} show` still shows the trace as it was recorded", shell::program()));
+        said.push(format!("`{} show` still shows the trace as it was recorded", host::shell::program()));
     }
     if before > 0 {
         today.history = {

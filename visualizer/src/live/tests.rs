@@ -8,10 +8,10 @@ use clientserver::ClientServer;
 use framework::testing::predicate::{Breach, Rule};
 use framework::testing::{Lab, LabOptions, Scenario, System};
 use framework::{Address, Context, Durable, Node};
+use host::supervisor::{CancelToken, Supervision};
 use models::register::{self, Register};
 use pingpong::PingPong;
 use serde::{Deserialize, Serialize};
-use supervisor::{CancelToken, Supervision};
 use trace::TraceFile;
 use trace::file::VerdictKind;
 use trace::model::Model;
@@ -303,7 +303,7 @@ fn events_that_no_longer_apply_show_no_fix() {
 
     let lab = Changed { says: "with", touchy: false, forgets: false };
     let outcome = replay(Box::new(Inside(Arc::new(lab))), &old).unwrap().outcome.unwrap();
-    assert_eq!(outcome.code, shell::ExitCode::BudgetSpent);
+    assert_eq!(outcome.code, host::shell::ExitCode::BudgetSpent);
     assert_eq!(outcome.text, "inconclusive: these events no longer apply to your code; search again");
 }
 
@@ -405,7 +405,7 @@ fn a_violation_outside_the_settings_of_a_test_decides_nothing() {
     let by_hand = said(&mut shown(Register, saved.clone()), "step; why").0;
     assert!(by_hand.contains("\n  perhaps no bug") && by_hand.contains("\nperhaps no bug"), "{by_hand}");
     let outcome = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap().outcome.unwrap();
-    assert_eq!(outcome.code, shell::ExitCode::BudgetSpent, "{}", outcome.text);
+    assert_eq!(outcome.code, host::shell::ExitCode::BudgetSpent, "{}", outcome.text);
 }
 
 #[test]
@@ -635,7 +635,7 @@ fn a_default_save_overwrites_only_the_file_of_its_own_branch() {
         );
     }
     let files = std::fs::read_dir(folder.path()).unwrap().flatten();
-    assert_eq!(files.filter(|file| !portable::output::is_bookkeeping(&file.path())).count(), 4);
+    assert_eq!(files.filter(|file| !host::output::is_bookkeeping(&file.path())).count(), 4);
 }
 
 #[test]

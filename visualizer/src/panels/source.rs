@@ -33,7 +33,7 @@ pub(super) fn rows(session: &Session, style: RowStyle) -> Vec<Row> {
     if code::digest(&text) != site.digest {
         rows.extend(note(&format!(
             "the file has changed; `{} replay` finds the current lines",
-            shell::program()
+            host::shell::program()
         )));
     }
     let ran: Vec<_> = sites.iter().filter(|other| other.file == site.file).flat_map(Site::executed).collect();

@@ -34,7 +34,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
         let text = if model.file().is_of_a_lab() {
             &format!(
                 "A saved trace is one branch. With the lab's code there can be more: `{} replay FILE`.",
-                shell::program()
+                host::shell::program()
             )
         } else {
             "A saved trace is one branch. This one is not of a lab's system, so it cannot be run again."

@@ -154,12 +154,12 @@ impl Session {
             return Err(if self.model.file().is_of_a_lab() {
                 format!(
                     "this is a saved trace; `{} replay {file}` runs it again and can continue it",
-                    shell::program()
+                    host::shell::program()
                 )
             } else {
                 format!(
                     "only a lab's traces can be branched; `{}` runs a lab one event at a time",
-                    shell::command("explore", "LAB")
+                    host::shell::command("explore", "LAB")
                 )
             });
         };

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use portable::output;
+use host::output;
 use trace::file::{Mark, Note};
 use trace::model::Model;
 use trace::model::expression::Expression;
@@ -58,7 +58,7 @@ impl Notebook {
 }
 
 fn digest(json: &[u8]) -> String {
-    trace::code::digest(&portable::decode(json))
+    trace::code::digest(&host::decode(json))
 }
 
 impl Session {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use shell::ExitCode;
+use host::shell::ExitCode;
 use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::{Model, TraceFile};
@@ -49,7 +49,7 @@ impl Session {
         let opened = rerun(build()?, &self.model.saved(), false).map_err(|problem| {
             format!(
                 "cannot continue the trace: {problem}; `{} replay` goes as far as it can",
-                shell::program()
+                host::shell::program()
             )
         });
         let Opened { session, said, same, .. } = opened?;

@@ -536,8 +536,8 @@ impl App {
                 let number = self.session.model().number(self.session.step());
                 format!(
                     "{} show {} --step {number}",
-                    shell::program(),
-                    shell::quoted(&path.display().to_string())
+                    host::shell::program(),
+                    host::shell::quoted(&path.display().to_string())
                 )
             }),
             Action::CopyPath => {

@@ -4,7 +4,7 @@ use std::env;
 use std::path::Path;
 use std::process::Command;
 
-use portable::os::shell::{self, DEFAULT_EDITOR};
+use host::os::shell::{self, DEFAULT_EDITOR};
 
 /// Runs `$VISUAL`, `$EDITOR` or the system's editor, and waits for it.
 pub(super) fn open(path: &Path, line: usize) -> Result<(), String> {

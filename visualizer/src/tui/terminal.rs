@@ -13,7 +13,7 @@ use crossterm::event::{
 };
 use crossterm::terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode};
 use crossterm::{execute, style};
-use portable::os::terminal;
+use host::os::terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Frame, Terminal};
 
@@ -168,8 +168,8 @@ mod tests {
         }
         let name = "tui::terminal::tests::a_panic_gives_the_terminal_back_before_it_prints";
         let program = std::env::current_exe().unwrap();
-        let line = shell::line(
-            &shell::quoted(program.to_str().unwrap()),
+        let line = host::shell::line(
+            &host::shell::quoted(program.to_str().unwrap()),
             &["--exact", "--nocapture", name].map(str::to_owned),
         );
         let line = format!("{line}; stty -a");

@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 use framework::Address;
 use framework::testing::{AnyNode, Lab, LabOptions};
-use portable::os::files;
-use portable::os::process::{self, Exit, Signal};
+use host::os::files;
+use host::os::process::{self, Exit, Signal};
 use runner::{Action, Schedule};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
@@ -172,7 +172,7 @@ impl Cluster {
         program: &Path,
         first_port: Option<u16>,
     ) -> Result<Self, ClusterError> {
-        portable::os::require_unix("a cluster").map_err(failed("create", run))?;
+        host::os::require_unix("a cluster").map_err(failed("create", run))?;
         match Plan::load(run) {
             Err(PlanError::Missing { .. }) => {}
             Err(error) => return Err(error.into()),

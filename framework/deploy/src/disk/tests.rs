@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use framework::testing::LabOptions;
-use portable::os::files::FileExt;
+use host::os::files::FileExt;
 use tempfile::TempDir;
 
 use super::*;

@@ -8,7 +8,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use portable::os::files::FileExt;
+use host::os::files::FileExt;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ENDING, LogError, LogReader, LogWriter, numbered};

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::net::TcpStream;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-use portable::os::sockets::send_at_once;
+use host::os::sockets::send_at_once;
 
 use super::chunks;
 use super::wire::{self, Frame, Letter};

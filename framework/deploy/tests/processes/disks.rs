@@ -104,7 +104,7 @@ fn a_bad_disk_loses_nothing(command: &str, problem: &str, reason: &str) {
         repaired.display()
     );
     fs::write(&program, script).unwrap();
-    portable::os::files::set_mode(&program, 0o755).unwrap();
+    host::os::files::set_mode(&program, 0o755).unwrap();
     let mut arena = Arena::create(&lab, Some(3), &program).started();
     let nodes = arena.nodes();
     with_clients(&mut arena, &lab.design, |cluster, progress| {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use portable::os::files::shown;
+use host::os::files::shown;
 use walkdir::WalkDir;
 
 use super::scan::{self, Function};

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use portable::os::files::canonical;
+use host::os::files::canonical;
 
 use crate::file::relative_path;
 use crate::model::Model;
@@ -39,7 +39,7 @@ pub fn source_path(root: &Path, file: &str) -> Option<PathBuf> {
 
 /// Reads the file at a [`source_path`].
 pub fn source(root: &Path, file: &str) -> Option<String> {
-    portable::read_lossy(source_path(root, file)?).ok()
+    host::read_lossy(source_path(root, file)?).ok()
 }
 
 /// Returns the digest of a [`source`].

@@ -6,7 +6,7 @@ mod stall;
 use std::collections::BTreeSet;
 
 use framework::testing::predicate::Unmet;
-use portable::formulas::in_words;
+use host::formulas::in_words;
 
 use super::Model;
 use super::why::Blamed;

@@ -1,6 +1,6 @@
 //! The truth of every predicate at every step.
 
-use portable::formulas::in_words;
+use host::formulas::in_words;
 
 use super::Model;
 use crate::file::VerdictKind;

@@ -18,7 +18,7 @@ pub fn columns(is_terminal: bool) -> usize {
     if !is_terminal {
         return UNCUT;
     }
-    portable::os::terminal::width().map_or(COLUMNS, |width| width.clamp(COLUMNS_MIN, COLUMNS))
+    host::os::terminal::width().map_or(COLUMNS, |width| width.clamp(COLUMNS_MIN, COLUMNS))
 }
 
 /// Breaks a text at spaces into lines of at most `width` columns, and keeps its own line breaks.

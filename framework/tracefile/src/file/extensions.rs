@@ -144,7 +144,7 @@ pub struct Site {
 impl Site {
     /// A location whose file has not been read.
     pub fn new(kind: SiteKind, file: &str, line: usize, subject: String) -> Self {
-        let file = portable::os::files::shown(Path::new(file));
+        let file = host::os::files::shown(Path::new(file));
         Self { kind, file, line, function: String::new(), subject, digest: String::new() }
     }
 

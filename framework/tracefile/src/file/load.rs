@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use portable::output;
+use host::output;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -156,7 +156,7 @@ impl TraceFile {
     /// The bytes are not a trace, or have a later version; the message says which.
     pub fn parse(path: &Path, json: &[u8]) -> Result<Self, TraceFileError> {
         let not_a_trace = |problem: String| TraceFileError::NotATrace { path: path.to_owned(), problem };
-        let text = portable::decode(json);
+        let text = host::decode(json);
         let json = text.as_bytes();
         let header: Header = serde_json::from_slice(json).map_err(|error| not_a_trace(error.to_string()))?;
         if header.format != FORMAT {
@@ -184,7 +184,7 @@ impl TraceFile {
         self.save_with(path, |path, json| output::write_over(path, json).map(drop))
     }
 
-    /// Like [`save`](Self::save), but with another function of `portable::output`.
+    /// Like [`save`](Self::save), but with another function of `host::output`.
     pub fn save_with(
         &self,
         path: &Path,

@@ -62,7 +62,7 @@ impl GradedTree {
             let bytes = if str::from_utf8(bytes).is_ok() {
                 bytes.clone()
             } else {
-                portable::decode(bytes).as_bytes().to_vec()
+                host::decode(bytes).as_bytes().to_vec()
             };
             if !handout.is_skeleton(path, &bytes) {
                 tree.labs.extend(lab_of(path).map(str::to_owned));
@@ -75,7 +75,7 @@ impl GradedTree {
         tree.choose(handout, course, &copy);
         let is_ignored = |(path, bytes): &(&String, &Vec<u8>)| {
             let is_only_chosen =
-                |given: Choice| given.labs().any(|lab| given.switched_to(lab) == portable::decode(bytes));
+                |given: Choice| given.labs().any(|lab| given.switched_to(lab) == host::decode(bytes));
             !tree.taken.contains_key(*path)
                 && !handout.is_unchanged(path, bytes)
                 && !course.get(*path).and_then(|given| Choice::of(path, given)).is_some_and(is_only_chosen)

@@ -22,7 +22,7 @@ pub fn declared_modules(source: &[u8]) -> Vec<String> {
 
 /// Returns a source file without its line comments.
 pub(super) fn code(source: &[u8]) -> String {
-    portable::decode(source)
+    host::decode(source)
         .lines()
         .flat_map(|line| [line.split("//").next().unwrap_or_default(), "\n"])
         .collect()
@@ -191,7 +191,7 @@ pub(super) fn inferred(path: &str, course: &Files, undeclared: &[String]) -> Vec
 
 /// Adds lines before the first module, so that all modules see the student's macros.
 pub(crate) fn with_lines(original: &[u8], lines: &[String]) -> Vec<u8> {
-    let original = portable::decode(original);
+    let original = host::decode(original);
     let first = ["\n\nmod ", "\n\npub mod "].into_iter().filter_map(|start| original.find(start)).min();
     let (before, after) = original.split_at(first.map_or(original.len(), |at| at + 1));
     // They fill the empty line, so line numbers stay.

@@ -16,10 +16,10 @@ use crate::handout::{Handout, HandoutError, original};
 use crate::paths::paths_below;
 use crate::vendor;
 
+use host::os::files::{is_executable, set_mode};
+use host::output;
 pub use news::{CHANGES, sections};
 use plan::Plan;
-use portable::os::files::{is_executable, set_mode};
-use portable::output;
 
 /// The reason for a copy to stay as it is.
 #[derive(Debug, thiserror::Error)]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use portable::output;
+use host::output;
 
 use super::news::{CHANGES, news};
 use super::{Dependencies, Files, NewFile, UpdateError, at, write};
@@ -65,7 +65,7 @@ impl Plan {
         let differs = |path: &&String| old.course_files.get(*path) != new.course_files.get(*path);
         let grading = (old.edition.grading_hash != new.edition.grading_hash)
             .then(|| graded.filter(differs).cloned().collect());
-        let old_changes = portable::read_lossy(copy.join(CHANGES)).ok();
+        let old_changes = host::read_lossy(copy.join(CHANGES)).ok();
         let news = files
             .get(CHANGES)
             .map(|file| news(old_changes.as_deref(), &String::from_utf8_lossy(&file.bytes)));

@@ -106,13 +106,13 @@ impl Version {
 
 /// Returns whether a folder has a log, however damaged.
 pub(super) fn is_in(folder: &Path) -> bool {
-    portable::read_lossy(folder.join(FILE))
+    host::read_lossy(folder.join(FILE))
         .is_ok_and(|text| text.lines().next().is_some_and(|line| line.contains(r#""record":"grading""#)))
 }
 
 impl Log {
     pub(super) fn read(old: &Path) -> Result<Self> {
-        let text = portable::read_lossy(old.join(FILE))?;
+        let text = host::read_lossy(old.join(FILE))?;
         // The last line was cut if the grader was killed.
         let mut lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
         let first = lines.next().unwrap_or_default();

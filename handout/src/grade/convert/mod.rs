@@ -13,7 +13,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use portable::output;
+use host::output;
 use serde::de::DeserializeOwned;
 
 use crate::console::note;

@@ -33,7 +33,7 @@ impl Reports {
         let table = csv::Reader::from_path(old.join("students.csv"));
         let students = table.into_iter().flat_map(|table| table.into_records().flatten()).map(line).collect();
 
-        let results = portable::read_lossy(old.join(RESULTS)).unwrap_or_default();
+        let results = host::read_lossy(old.join(RESULTS)).unwrap_or_default();
         let graded = results.lines().filter_map(|line| serde_json::from_str::<Graded>(line).ok());
         Self { students, points: graded.map(|graded| (graded.name.clone(), graded.earned())).collect() }
     }

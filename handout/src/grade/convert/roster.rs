@@ -112,7 +112,7 @@ pub(super) fn convert(old: &Path, reports: &Reports) -> Result<Option<Converted>
 
 /// Returns the grades that the oldest releases wrote, which only their reports show. Those have all students, in the roster's order.
 fn last_gradebook(old: &Path, roster: &Roster, reports: &Reports) -> Cells {
-    let text = portable::read_text(old.join(GRADEBOOK)).unwrap_or_default();
+    let text = host::read_text(old.join(GRADEBOOK)).unwrap_or_default();
     let kept = Kept {
         text,
         heading: roster.kept.heading.clone(),

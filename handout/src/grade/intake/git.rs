@@ -71,7 +71,7 @@ pub(super) fn tree(folder: &Path, commit: &str) -> Result<Node> {
     let (mut requests, answers) = batch.stdin.take().zip(batch.stdout.take()).context("git has no pipes")?;
     let (mut answers, mut unpacker, mut root) = (BufReader::new(answers), Unpacker::new(0)?, Entries::new());
     let read = listing.split(|byte| *byte == 0).try_for_each(|line| {
-        let line = portable::decode(line);
+        let line = host::decode(line);
         let Some((about, path)) = line.split_once('\t') else {
             return Ok(());
         };

@@ -42,7 +42,7 @@ pub(super) fn labels(metadata: impl Read) -> Result<Labels> {
         let names: BTreeSet<String> = origin.people.iter().map(name).collect();
         (folder.clone(), Label { owner: Vec::from_iter(names).join(" + "), file: folder, origin })
     };
-    Ok(origins(&portable::text(&abridge(metadata)?)?)?.into_iter().map(label).collect())
+    Ok(origins(&host::text(&abridge(metadata)?)?)?.into_iter().map(label).collect())
 }
 
 /// Returns the submitters and the time of each folder.

@@ -171,7 +171,7 @@ fn as_source(path: &str) -> Option<String> {
 
 /// Returns the number of lines that a file shares with a skeleton.
 fn resemblance(file: &[u8], skeleton: &[u8]) -> usize {
-    let [file, skeleton] = [file, skeleton].map(portable::decode);
+    let [file, skeleton] = [file, skeleton].map(host::decode);
     let lines: BTreeSet<&str> = file.lines().map(str::trim).collect();
     skeleton.lines().map(str::trim).filter(|line| line.len() > 8 && lines.contains(line)).count()
 }
@@ -416,10 +416,7 @@ impl<'a> Reader<'a> {
         let has_root = format!("/{around}").to_ascii_lowercase().ends_with("/labs/");
         let root = if has_root { &around[..around.len() - "labs/".len()] } else { around };
         let text = |name: &str| {
-            Some(
-                portable::decode(&self.listing.get(&format!("{root}{name}"))?.source(name).ok()?)
-                    .into_owned(),
-            )
+            Some(host::decode(&self.listing.get(&format!("{root}{name}"))?.source(name).ok()?).into_owned())
         };
         let own: Option<Handout> = text(Handout::FILE).and_then(|text| serde_json::from_str(&text).ok());
         if let Some(text) = text(SubmissionInfo::FILE) {

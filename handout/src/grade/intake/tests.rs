@@ -183,7 +183,7 @@ proptest! {
             _ => below("ada/", &entries),
         };
         let content = read(&if bulk { vec![file("download.zip", zip(&class))] } else { class }).unwrap();
-        let graded: Vec<Entry> = content.tree.written.iter().map(|(path, bytes)| file(path, &*portable::decode(bytes))).collect();
+        let graded: Vec<Entry> = content.tree.written.iter().map(|(path, bytes)| file(path, &*host::decode(bytes))).collect();
         let in_latin_1 = |(path, bytes): Entry| (path, String::from_utf8(bytes).unwrap().replace(|c: char| !c.is_ascii(), "\u{fffd}").into_bytes());
         let expected = if encoding == 3 { solution().into_iter().map(in_latin_1).collect() } else { solution() };
         prop_assert_eq!((graded, content.doubts), (expected, vec![]));

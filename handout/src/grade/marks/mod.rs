@@ -6,7 +6,7 @@ pub(super) mod typed;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use portable::output;
+use host::output;
 use serde::Deserialize;
 use toml_edit::{DocumentMut, Item};
 
@@ -134,7 +134,7 @@ impl Marks {
     pub(crate) fn read(folder: &Folder) -> Result<Self> {
         let path = folder.join(FILE);
         let read = || {
-            let text = portable::read_text(&path)?;
+            let text = host::read_text(&path)?;
             ensure!(
                 !text.trim().is_empty(),
                 "it is empty, as after a failed save; restore it, or delete it if you want no marks"
@@ -268,7 +268,7 @@ pub(crate) fn quoted(text: &str) -> String {
     let spell = |c: char| {
         let plain = c.to_string();
         let is_invisible =
-            c.is_control() || c.is_whitespace() && c != ' ' || portable::printable(&plain) != plain;
+            c.is_control() || c.is_whitespace() && c != ' ' || host::printable(&plain) != plain;
         match c {
             '"' | '\\' => format!("\\{c}"),
             _ if is_invisible => format!("\\U{:08X}", u32::from(c)),

@@ -95,7 +95,7 @@ pub(crate) fn note_rule(record: &mut Record, trace: &[u8]) {
         wrong: Wrong,
     }
     if let (Some(cluster), Ok(Trace { wrong })) = (&mut record.cluster, serde_json::from_slice(trace)) {
-        cluster.extend(RULE.chars().chain(portable::printable(&wrong.rule).chars().take(RULE_MAX)));
+        cluster.extend(RULE.chars().chain(host::printable(&wrong.rule).chars().take(RULE_MAX)));
     }
 }
 

@@ -91,7 +91,7 @@ fn files(graded: &Graded, class: &Class, heading: &str, folder: &Path, is_bare: 
             }
         }
     }
-    files.add_text(TEXT, portable::printable(&text));
+    files.add_text(TEXT, host::printable(&text));
     files
 }
 
@@ -187,8 +187,8 @@ mod tests {
         let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(FEEDBACK)).unwrap()).unwrap();
         let bare = std::io::read_to_string(archive.by_name("team1_12_81_feedback.txt").unwrap()).unwrap();
         assert!(!bare.contains("Replay"), "a bare text comes without traces");
-        let names = (0..archive.len())
-            .map(|at| portable::decode(archive.by_index(at).unwrap().name_raw()).into_owned());
+        let names =
+            (0..archive.len()).map(|at| host::decode(archive.by_index(at).unwrap().name_raw()).into_owned());
         insta::assert_snapshot!(Vec::from_iter(names).join("\n"), @"
         Zoë Roe_7_assignsubmission_file/feedback.txt
         Zoë Roe_7_assignsubmission_file/traces/t01_open.json

@@ -15,7 +15,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use format::{junit, paths_below};
-use portable::output;
+use host::output;
 
 use crate::grade::compute::Cohort;
 use crate::grade::compute::flags::Flag;
@@ -134,7 +134,7 @@ fn save_csv(path: &Path, text: &str) -> Result<()> {
 
 /// Returns the sentence of a failure as people read it. Its handout may be older than the present names of properties.
 fn shown(sentence: &str) -> String {
-    portable::formulas::in_words(&renamed::in_sentence(sentence))
+    host::formulas::in_words(&renamed::in_sentence(sentence))
 }
 
 #[cfg(test)]

@@ -113,12 +113,12 @@ fn text_of(export: &Path) -> Result<String> {
 
     ensure!(bytes.len() as u64 <= MOST_BYTES, "it has more than {} MiB", MOST_BYTES >> 20);
     ensure!(
-        !portable::output::was_written(export, &bytes),
+        !host::output::was_written(export, &bytes),
         "the grader wrote it, and may have left students out; give your list or the platform's export"
     );
     ensure!(
         !matches!(bytes[..], [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, ..]),
         "it is a workbook; save it as CSV"
     );
-    Ok(portable::text(&bytes).map_err(|error| anyhow!("{error} (\"CSV UTF-8\" in Excel)"))?.into_owned())
+    Ok(host::text(&bytes).map_err(|error| anyhow!("{error} (\"CSV UTF-8\" in Excel)"))?.into_owned())
 }

@@ -97,7 +97,7 @@ impl Exam {
         let whole = self.with_hidden(&self.tree);
         let own = self.labs.entry_of_tests(&suite.source);
         let sources = whole.0.iter().filter(|(path, _)| self.labs.entry_of_tests(path) == own);
-        let code = String::from_iter(sources.map(|(_, file)| portable::decode(&file.bytes)));
+        let code = String::from_iter(sources.map(|(_, file)| host::decode(&file.bytes)));
 
         let of_own_lab = self.labs.needs(&lab_of(&suite.folder).map(str::to_owned).into_iter().collect());
         let mut others = &self.labs.needs(&self.labs.names()) - &of_own_lab;

@@ -61,7 +61,7 @@ pub(crate) fn add(
             record.block.insert(old.end, remark.to_owned());
             continue;
         };
-        let new = said.lines().take(LINES_MAX).map(|line| format!("  {}", portable::printable(line)));
+        let new = said.lines().take(LINES_MAX).map(|line| format!("  {}", host::printable(line)));
         record.block.splice(old, new);
         stored::write_bytes(&folder.join(&path), &trace)?;
         traces::export(slot, lab, record, &trace, Path::new(&path), folder)?;

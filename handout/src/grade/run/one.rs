@@ -95,10 +95,7 @@ impl Grader<'_> {
         let program = match built.filter(|_| !deadline.is_over()) {
             Some(Built::Yes(program)) => program,
             Some(Built::No(Refusal { first, why, .. })) => {
-                stored::write_bytes(
-                    &folder.join(format!("{name}-compiler.txt")),
-                    &*portable::printable(&why),
-                )?;
+                stored::write_bytes(&folder.join(format!("{name}-compiler.txt")), &*host::printable(&why))?;
                 return Ok(without_run(Judgement::Fail, cause::NO_PROGRAM, &first, why));
             }
             None => {
@@ -112,7 +109,7 @@ impl Grader<'_> {
         slot.set(tree)?;
         let run = slot.run(suite, &program, deadline)?;
         let output = [&*run.ended.stdout, &*run.ended.stderr].join("\n");
-        stored::write_bytes(&folder.join(format!("{name}-output.txt")), &*portable::printable(&output))?;
+        stored::write_bytes(&folder.join(format!("{name}-output.txt")), &*host::printable(&output))?;
 
         let mut grade = settle(name, tests, &run, deadline.is_over());
         for record in &mut grade.tests {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use portable::output;
+use host::output;
 
 use crate::console::note;
 

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 
 pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<T> {
     let name = path.display();
-    let text = portable::read_text(path).with_context(|| format!("cannot read `{name}`"))?;
+    let text = host::read_text(path).with_context(|| format!("cannot read `{name}`"))?;
     serde_json::from_str(&text).with_context(|| format!("`{name}` is damaged"))
 }
 
@@ -25,8 +25,7 @@ pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<()> {
 
 /// Replaces any other file that only the grader writes.
 pub(crate) fn write_bytes(path: &Path, bytes: impl AsRef<[u8]>) -> Result<()> {
-    portable::output::replace(path, bytes.as_ref())
-        .with_context(|| format!("cannot write `{}`", path.display()))
+    host::output::replace(path, bytes.as_ref()).with_context(|| format!("cannot write `{}`", path.display()))
 }
 
 /// Replaces a file or a folder of a build by a copy with the same times and permissions. An interrupted run leaves no partial copy there.

@@ -51,6 +51,6 @@ pub(crate) fn read(folder: &Folder, hash: &str) -> Option<Files> {
 
 /// Returns the files in any folder.
 pub(crate) fn read_at(place: &std::path::Path) -> Option<Files> {
-    let tree = Tree::read(place, &|path| portable::output::is_bookkeeping(path.as_ref())).ok()?;
+    let tree = Tree::read(place, &|path| host::output::is_bookkeeping(path.as_ref())).ok()?;
     Some(tree.0.into_iter().map(|(path, file)| (path, file.bytes)).collect())
 }

@@ -66,7 +66,7 @@ impl Tester for Stated {
         );
         self.machine.runs.fetch_add(1, Ordering::SeqCst);
 
-        let stated: f64 = portable::decode(&files["labs/echo/src/tally.rs"])[3..].parse().unwrap_or(0.0);
+        let stated: f64 = host::decode(&files["labs/echo/src/tally.rs"])[3..].parse().unwrap_or(0.0);
         let record = |worth: &Worth| match &*worth.test {
             "t02" if self.machine.is_busy => worth.record(Judgement::Fail, "timed-out", "too slow"),
             test => {

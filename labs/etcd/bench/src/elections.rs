@@ -9,8 +9,8 @@ use etcd_api::{Client, PutRequest, rpc};
 use etcd_raft::{Inspect, RaftServer};
 use framework::Address;
 use framework::testing::{LabOptions, Outcome, Predicate};
+use host::shell::Console;
 use runner::{FailureKind, Run};
-use shell::Console;
 use tokio::time::sleep;
 
 use crate::experiments::{self, simulated};

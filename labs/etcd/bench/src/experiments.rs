@@ -10,8 +10,8 @@ use clap::ValueEnum;
 use etcd::Etcd;
 use framework::Address;
 use framework::testing::{Lab, LabOptions};
+use host::shell::{Console, ExitCode};
 use runner::{Action, Latency, Run, Scope, Settings};
-use shell::{Console, ExitCode};
 
 use crate::elections;
 use crate::group::Group;

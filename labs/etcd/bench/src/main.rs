@@ -8,5 +8,5 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let args: Vec<_> = std::env::args_os().skip(1).collect();
-    shell::on_terminal(|console| etcd_bench::run(&args, console)).into()
+    host::shell::on_terminal(|console| etcd_bench::run(&args, console)).into()
 }

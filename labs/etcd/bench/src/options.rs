@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use crate::experiments::Experiment;
 use crate::load::Load;

@@ -1,6 +1,6 @@
 //! `cargo lab bench pairs`: this lab and a real etcd are measured in turns, so that whatever else the machine does is the same for both.
 
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use crate::fsync::Fsync;
 use crate::group::Group;

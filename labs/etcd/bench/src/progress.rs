@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use shell::Console;
+use host::shell::Console;
 use tonic::Status;
 
 use crate::leader;

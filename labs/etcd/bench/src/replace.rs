@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use crate::fsync::Fsync;
 use crate::group::Group;

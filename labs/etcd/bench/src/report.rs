@@ -160,5 +160,5 @@ pub(crate) fn save(
         Some("svg") => svg(),
         _ => return Err(io::Error::other("the name has to end with `.csv`, `.json` or `.svg`")),
     };
-    portable::output::write(path, text.as_bytes())
+    host::output::write(path, text.as_bytes())
 }

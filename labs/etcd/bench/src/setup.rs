@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::group::GroupError;
@@ -56,7 +56,7 @@ fn file(text: &str) -> Result<PathBuf, String> {
     if !is_known {
         return Err("the name has to end with `.csv`, `.json` or `.svg`".to_owned());
     }
-    portable::output::check(&path).map_err(|error| error.to_string())?;
+    host::output::check(&path).map_err(|error| error.to_string())?;
     Ok(path)
 }
 

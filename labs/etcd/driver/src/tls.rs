@@ -39,7 +39,7 @@ fn unusable(file: &Path, why: impl Display) -> io::Error {
 
 /// Reads all items of one kind from a PEM file, at least one.
 fn read<T: PemObject>(file: &Path, kind: &str) -> io::Result<Vec<T>> {
-    let text = portable::read_text(file).map_err(|error| unusable(file, error))?;
+    let text = host::read_text(file).map_err(|error| unusable(file, error))?;
     let text = text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let items: Result<Vec<T>, _> = T::pem_slice_iter(text.as_bytes()).collect();
     items

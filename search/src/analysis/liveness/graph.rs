@@ -5,7 +5,7 @@ use std::ops::Range;
 use ahash::AHashSet;
 use framework::testing::{Action, Locals, Predicate};
 use hashbrown::HashTable;
-use supervisor::Progress;
+use host::supervisor::Progress;
 
 use super::steps::{Halt, Move, OWN_WORDS, Place, Step, Stepper, Steps, hash_words, ids_of};
 use super::{components, dive};

@@ -5,7 +5,7 @@ use std::fmt::{self, Write};
 use std::io::{self, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use supervisor::Capture;
+use host::supervisor::Capture;
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Dispatch, Event, Metadata, Subscriber};

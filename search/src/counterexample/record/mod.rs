@@ -15,7 +15,7 @@ use framework::testing::{
     Delivery, EncodeError, Envelope, Event, Local, Outcome, Payload, PendingTimer, Predicate, StepPredicate,
     System, View, guard,
 };
-use supervisor::{Activity, Supervision};
+use host::supervisor::{Activity, Supervision};
 use tracefile::file::{
     BlamedField, Disabled, Encoded, Fault, Finding, Happening, Interrupted, Message, MessageId, Network,
     NodeInfo, NodeState, Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Stage, Step, Timer,

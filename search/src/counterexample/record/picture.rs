@@ -1,7 +1,7 @@
 //! Records the rows of the system's picture along a trace.
 
 use framework::testing::guard;
-use supervisor::Activity;
+use host::supervisor::Activity;
 use tracefile::file::{Column, Pictures, Row};
 
 use super::Recorder;

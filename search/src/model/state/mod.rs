@@ -21,7 +21,7 @@ use framework::model::{CrashPoint, CrashPoints, Outbox, Stimulus, Transition};
 use framework::testing::{
     Delivery, EncodeError, Envelope, Event, HandlerFault, Links, Local, Locals, Payload, System, View,
 };
-use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
+use host::supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::model::channel::{self, RecvTimeoutError};
@@ -237,7 +237,7 @@ impl State {
     pub fn supervised(system: &System, supervision: &'static Supervision) -> Result<Self, StepError> {
         for (address, node) in system.nodes() {
             if let Some(fatal) =
-                supervision.fate(supervisor::digest_of_text(Activity::Init, &address.to_string()))
+                supervision.fate(host::supervisor::digest_of_text(Activity::Init, &address.to_string()))
             {
                 return Err(fatal_step(fatal, address, node.type_name(), "init"));
             }
@@ -659,7 +659,7 @@ impl State {
 /// Notes the code that starts a node.
 fn note_init(supervision: &Supervision, address: Address) -> Option<Noted<'_>> {
     let name = address.to_string();
-    supervision.note(Activity::Init, &name, &"init", supervisor::digest_of_text(Activity::Init, &name))
+    supervision.note(Activity::Init, &name, &"init", host::supervisor::digest_of_text(Activity::Init, &name))
 }
 
 /// Copies a system, node by node, so that a `Clone` that ends the process is attributed to its node.

@@ -138,7 +138,7 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
             }
 
             // It keeps three quarters of the memory. A limit that is held against the resident size must remain one.
-            let memory = query.settings.max_memory.unwrap_or_else(supervisor::default_limit);
+            let memory = query.settings.max_memory.unwrap_or_else(host::supervisor::default_limit);
             let least = if memory >= MEASURED_MIN { MEASURED_MIN } else { 0 };
             query.settings.max_memory = Some(least.max(memory - memory / 4));
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use framework::order;
 use framework::testing::guard::{OVERSIZED, UNREPEATABLE, UNSUPPORTED};
+use host::supervisor::Supervision;
 use serde::{Deserialize, Serialize};
-use supervisor::Supervision;
 use tracefile::numbers::{bytes, counted};
 
 use super::components::{FaultyEvents, Source};
@@ -491,7 +491,7 @@ fn oversized(effect: &Effect) -> Option<String> {
         _ => return None,
     };
     let size = Some(size_of_sends(effect)).filter(|size| *size > SMALL_SENDS)?;
-    let available = supervisor::limit_of_process();
+    let available = host::supervisor::limit_of_process();
 
     (size * COPIES_OF_SENDS > available).then(|| {
         let messages = counted(sent.len() as u64, "message");

@@ -21,8 +21,8 @@ mod waiting;
 use std::ops::Range;
 
 use framework::order;
+use host::supervisor::Progress;
 use serde::{Deserialize, Serialize};
-use supervisor::Progress;
 
 use self::expand::{Expander, Output};
 use self::findings::{LevelFindings, keep_least};

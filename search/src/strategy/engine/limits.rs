@@ -6,7 +6,7 @@
 use std::sync::OnceLock;
 use std::time::Instant;
 
-use supervisor::CancelToken;
+use host::supervisor::CancelToken;
 
 use super::memory::Ceiling;
 use crate::results::{Budget, Verdict};

@@ -30,7 +30,7 @@ impl Baseline {
     fn used(self, limit: u64) -> Option<u64> {
         let is_alone = BEGUN.load(Ordering::SeqCst) == self.number + 1;
         let before = self.resident.filter(|_| limit >= MEASURED_MIN && is_alone)?;
-        Some(supervisor::resident()?.saturating_sub(before.saturating_sub(limit / 8)))
+        Some(host::supervisor::resident()?.saturating_sub(before.saturating_sub(limit / 8)))
     }
 }
 
@@ -62,7 +62,8 @@ impl Scope {
         }
         let ended = ENDED.load(Ordering::SeqCst);
         let number = BEGUN.fetch_add(1, Ordering::SeqCst);
-        let baseline = Baseline { resident: supervisor::resident().filter(|_| number == ended), number };
+        let baseline =
+            Baseline { resident: host::supervisor::resident().filter(|_| number == ended), number };
         CURRENT.set(Some(baseline));
         Self { baseline, is_outermost: true }
     }

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use framework::sorted::SortedSet;
 use framework::testing::{Event, Outcome};
+use host::supervisor::Progress;
+use host::supervisor::{Activity, FatalInput};
 use serde::{Deserialize, Serialize};
-use supervisor::Progress;
-use supervisor::{Activity, FatalInput};
 
 use crate::config::Config;
 use crate::counterexample::replay::replay;
@@ -166,7 +166,7 @@ impl<'s> Engine<'s> {
             starts: ids,
             pruned: vec![0; settings.prunes.len()],
             stats: Stats::default(),
-            memory: Gauge::new(settings.max_memory.unwrap_or_else(supervisor::default_limit)),
+            memory: Gauge::new(settings.max_memory.unwrap_or_else(host::supervisor::default_limit)),
             max_handler_calls: u64::MAX,
             until_reducible: false,
             learned: None,

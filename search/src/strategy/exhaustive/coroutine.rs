@@ -6,7 +6,7 @@
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use supervisor::Stopwatch;
+use host::supervisor::Stopwatch;
 
 use crate::model::audit;
 use crate::model::channel::{self, Receiver, RecvTimeoutError, Sender};

@@ -18,7 +18,7 @@ use framework::testing::{Outcome, Parts, Predicate, ReadSet, Source, View};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::memory::WholeMemory;
-use supervisor::{Activity, Supervision};
+use host::supervisor::{Activity, Supervision};
 
 use self::memory::{Known, NodeMemory, PairMemory, key_of, locals_of};
 use self::steps::StepMemory;

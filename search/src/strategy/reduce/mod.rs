@@ -31,8 +31,8 @@ mod stability;
 mod stop;
 
 use framework::order;
+use host::supervisor::Progress;
 use serde::{Deserialize, Serialize};
-use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
 pub(crate) use self::applies::{

@@ -25,7 +25,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use supervisor::Progress;
+use host::supervisor::Progress;
 
 use self::plan::{Plan, Way};
 use self::walked::{End, Found, Sum, Walked};

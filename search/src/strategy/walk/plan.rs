@@ -70,7 +70,7 @@ impl Plan {
             init_crashes: if is_initial { start.init_crashes(settings) } else { Vec::new() },
             sizes: sizes(start)?,
             settings: settings.clone(),
-            max_memory: settings.max_memory.unwrap_or_else(supervisor::default_limit),
+            max_memory: settings.max_memory.unwrap_or_else(host::supervisor::default_limit),
             seed,
             start: start.clone(),
             rules: Rules::new(start, settings),

@@ -2,8 +2,8 @@
 
 use framework::linearizability::Monitor;
 use framework::testing::{Bound, Delivery, Lab, LabOptions, Predicate, StepPredicate};
+use host::shell::{DRIFT_OPTION, LINKS_OPTION};
 use search::{DrawnOption, Query, Unsearched, Variation};
-use shell::{DRIFT_OPTION, LINKS_OPTION};
 
 use super::options::{SearchOption, Trait, definitions};
 use super::{Job, NoScenario, Setup};
@@ -127,8 +127,8 @@ fn invalid(problem: String) -> Unsearched<NoScenario> {
 
 /// Returns the reason to skip a system that stops at a `todo!` before its first event: it belongs to a part that the user has not begun.
 pub(super) fn unwritten(panic: &str) -> Option<String> {
-    let part = portable::after_todo(panic)?.lines().next().unwrap_or_default();
-    Some(format!("{}{part}", portable::TODO))
+    let part = host::after_todo(panic)?.lines().next().unwrap_or_default();
+    Some(format!("{}{part}", host::TODO))
 }
 
 /// Replaces the properties of one scenario by those of another, and keeps what was added or removed since.

@@ -16,8 +16,8 @@ use clap::{Arg, ArgAction, ArgMatches, Command, ValueHint, value_parser};
 use framework::Drift;
 use framework::testing::predicate::clients_done;
 use framework::testing::{LabOptions, Links};
+use host::shell::{DRIFT_OPTION, LINKS_OPTION};
 use search::{Disk, DrawnOption, Liveness, Strategy};
-use shell::{DRIFT_OPTION, LINKS_OPTION};
 use trace::numbers::count;
 
 use super::switches::{self, LinkSwitch, NodeSwitch, Partition};

@@ -1,7 +1,7 @@
 //! Runs the query of a job, and records the traces of what it finds.
 
+use host::supervisor::Activity;
 use search::{Query, QueryError, Report, Start, Strategy, Turn, Unsearched, Verdict};
-use supervisor::Activity;
 use trace::TraceFile;
 
 use super::generated::unwritten;

@@ -36,10 +36,10 @@ impl fmt::Display for NoScenario {
 /// The lab rejects the options, or code that builds the system panics.
 pub fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, NoScenario> {
     let mut scenario = caught(lab, || lab.scenario(options))?.map_err(NoScenario::Refused)?;
-    if let Some(links) = options.own.get(shell::LINKS_OPTION) {
+    if let Some(links) = options.own.get(host::shell::LINKS_OPTION) {
         scenario.system.set_links(links.parse().map_err(NoScenario::Refused)?);
     }
-    if let Some(drift) = options.own.get(shell::DRIFT_OPTION) {
+    if let Some(drift) = options.own.get(host::shell::DRIFT_OPTION) {
         scenario.system.set_drift(drift.parse().map_err(NoScenario::Refused)?);
     }
     Ok(scenario)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use deploy::{Clients, Cluster, Plan};
 use framework::testing::{AnyNode, Lab, LabOptions};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::options::{self, Folder};
 use super::{Problem, cluster};
@@ -90,7 +90,7 @@ fn no_response(clients: &Clients, folder: &Folder, timeout: Duration) -> String 
     format!(
         "no response within {:?} ({why}); the command may still take effect. Look at `{} status --dir {}`",
         timeout,
-        shell::program(),
+        host::shell::program(),
         folder.quoted()
     )
 }

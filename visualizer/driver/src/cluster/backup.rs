@@ -6,7 +6,7 @@ use std::path::Path;
 
 use deploy::{Backup, Gateway};
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::{Problem, options};
 
@@ -31,7 +31,8 @@ pub(super) fn run(
     let backup = of_folder(lab, gateway, &dir, allow_damage)
         .map_err(|why| Problem::BadFile(format!("cannot back up `{}`: {why}", dir.display())))?;
     backup.save(&out).map_err(|error| unwritable(&error.to_string()))?;
-    let (up, file) = (shell::command("up", lab.name()), shell::quoted(&out.display().to_string()));
+    let (up, file) =
+        (host::shell::command("up", lab.name()), host::shell::quoted(&out.display().to_string()));
     let next = format!("restore: {up} --dir NEW --restore {file}");
     let written = console.print(&[backup.report, vec![String::new(), next]].concat());
     Ok(console.written(written, ExitCode::Success))
@@ -61,7 +62,7 @@ fn of_folder(
     let salvaged = deploy::salvage(lab, folder).map_err(|error| error.to_string())?;
 
     if !allows_damage {
-        let backup = shell::command("backup", lab.name());
+        let backup = host::shell::command("backup", lab.name());
         if let Some(damage) = &salvaged.damage {
             return Err(format!("{damage}. `{backup} --allow-damage` keeps what precedes the damage"));
         }

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use deploy::Cluster;
 use framework::Address;
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::options::{self, Folder, Member, MemberVerb};
 use super::{Problem, ask, cluster, table};

@@ -15,7 +15,7 @@ use std::fmt;
 
 use deploy::{Cluster, Gateway};
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use self::options::Folder;
 pub(crate) use self::options::definitions;
@@ -109,5 +109,5 @@ fn down(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<E
 
 /// The command that starts a cluster again.
 fn up_again(lab: &dyn Lab, folder: &Folder) -> String {
-    format!("`{} --dir {}`", shell::command("up", lab.name()), folder.quoted())
+    format!("`{} --dir {}`", host::shell::command("up", lab.name()), folder.quoted())
 }

@@ -27,7 +27,7 @@ pub(super) struct Folder {
 impl Folder {
     /// The folder as an argument of a command that can be copied.
     pub(super) fn quoted(&self) -> String {
-        shell::quoted(&self.path.display().to_string())
+        host::shell::quoted(&self.path.display().to_string())
     }
 }
 
@@ -48,7 +48,7 @@ pub(super) struct Up {
     /// The port of the first node, followed by those of the others; free ones unless given
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..))]
     pub(super) port: Option<u16>,
-    #[arg(long, help = format!("Return as soon as the cluster is ready; it runs until `{} down`", shell::program()))]
+    #[arg(long, help = format!("Return as soon as the cluster is ready; it runs until `{} down`", host::shell::program()))]
     pub(super) detach: bool,
     /// The options of the system, and the names of the lab's own that the user gave.
     #[arg(skip)]
@@ -158,9 +158,9 @@ pub(super) struct Learners {
 
 fn command<Request: Args>(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
     let name = if matches!(verb, "up" | "serve" | "backup") {
-        shell::command(verb, lab.name())
+        host::shell::command(verb, lab.name())
     } else {
-        format!("{} {verb}", shell::program())
+        format!("{} {verb}", host::shell::program())
     };
     Request::augment_args(Command::new(verb))
         .bin_name(name)
@@ -175,7 +175,7 @@ fn command<Request: Args>(lab: &dyn Lab, verb: &'static str, about: &'static str
 }
 
 fn parse<Request: FromArgMatches>(command: Command, args: &[OsString]) -> Result<Request, clap::Error> {
-    Request::from_arg_matches(&shell::parse(&mut { command }, args)?)
+    Request::from_arg_matches(&host::shell::parse(&mut { command }, args)?)
 }
 
 /// A command of the lab.
@@ -227,7 +227,7 @@ fn up_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
 }
 
 pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
-    let matches = shell::parse(&mut up_command(lab, gateway), args)?;
+    let matches = host::shell::parse(&mut up_command(lab, gateway), args)?;
     Ok(Up {
         lab: system(lab, &matches),
         given: given(lab, &matches),
@@ -237,7 +237,7 @@ pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]
 }
 
 fn serve_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
-    let program = shell::program();
+    let program = host::shell::program();
     let command = command::<Serve>(lab, "serve", "Run one node of a cluster of several machines").after_help(format!(
         "`{program} ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
          the DIR of one machine, and give it to `{program} replay --run`.",
@@ -250,7 +250,7 @@ pub(super) fn serve(
     gateway: Option<&dyn Gateway>,
     args: &[OsString],
 ) -> Result<Serve, clap::Error> {
-    let matches = shell::parse(&mut serve_command(lab, gateway), args)?;
+    let matches = host::shell::parse(&mut serve_command(lab, gateway), args)?;
     Ok(Serve {
         lab: system(lab, &matches),
         given: given(lab, &matches),
@@ -279,7 +279,7 @@ fn ask_command(lab: &dyn Lab) -> Command {
 }
 
 pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
-    let matches = shell::parse(&mut ask_command(lab), args)?;
+    let matches = host::shell::parse(&mut ask_command(lab), args)?;
     let mut ask = Ask::from_arg_matches(&matches)?;
     let own = own_options(&matches, &lab.options());
     ask.own = given(lab, &matches).into_iter().map(|name| (name.to_owned(), own[name].clone())).collect();

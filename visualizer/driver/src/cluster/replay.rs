@@ -11,10 +11,10 @@ use deploy::replay::{self, Finding, Problem as Found, Replayed, Settings};
 use explainer::Build;
 use framework::testing::predicate::Unmet;
 use framework::testing::{Lab, Scenario};
+use host::shell::{Console, ExitCode, Workspace};
+use host::supervisor::Supervision;
 use search::State;
 use search::record::{Asked, Recorder};
-use shell::{Console, ExitCode, Workspace};
-use supervisor::Supervision;
 use trace::TraceFile;
 use trace::file::{self, BlamedField, Options, Origin, VerdictKind};
 use trace::numbers::{counted, grouped, rough, seconds};
@@ -38,7 +38,7 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
     let usual = Settings::default();
     let matches =
         Command::new("replay")
-            .bin_name(format!("{} replay", shell::program()))
+            .bin_name(format!("{} replay", host::shell::program()))
             .no_binary_name(true)
             .about("Replay a recorded run, and check it against the model")
             .max_term_width(100)
@@ -47,7 +47,7 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
                 valued("run", "DIR")
                     .required(true)
                     .value_parser(value_parser!(PathBuf))
-                    .help(format!("The folder that was given to `{} up`", shell::program())),
+                    .help(format!("The folder that was given to `{} up`", host::shell::program())),
             )
             .arg(valued("max-time", "TIME").value_parser(amount::duration).help(format!(
                 "Time limit for checking every event [default: {}s]",
@@ -115,8 +115,8 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
         lab: lab.name().to_owned(),
         command: format!(
             "{} replay --run {}",
-            shell::program(),
-            shell::quoted(&request.run.display().to_string())
+            host::shell::program(),
+            host::shell::quoted(&request.run.display().to_string())
         ),
         options: options(header.options),
     };
@@ -148,8 +148,8 @@ fn options(options: framework::testing::LabOptions) -> Options {
 
 /// The trace, and what can be done with it.
 fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
-    let file = shell::quoted(&console.relative(path));
-    let next = ["show", "replay"].map(|verb| format!("{} {verb} {file}", shell::program())).into();
+    let file = host::shell::quoted(&console.relative(path));
+    let next = ["show", "replay"].map(|verb| format!("{} {verb} {file}", host::shell::program())).into();
     let layout = Layout { next, width: console.width, ..Layout::default() };
     let events = text::account(trace, &Layout { next: Vec::new(), ..layout.clone() });
     let root = Workspace::of_project(&console.here).root;

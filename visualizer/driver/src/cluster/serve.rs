@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use deploy::{Cluster, Gateway, Plan};
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::{Problem, cluster, options};
 

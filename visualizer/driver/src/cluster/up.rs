@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use deploy::{Cluster, ClusterError, Gateway, Plan, PlanError};
 use framework::testing::{Lab, LabOptions};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::options::{self, Folder, Up};
 use super::{Problem, backup, cluster, table, up_again};
@@ -41,7 +41,7 @@ pub(super) fn run(
     let how = how_to_ask(lab, gateway, &cluster_of_folder, &request.folder);
     if request.detach {
         ready.map_err(|error| not_ready(&error, cluster_of_folder.plan()))?;
-        let end = format!("stop: {} down --dir {}", shell::program(), request.folder.quoted());
+        let end = format!("stop: {} down --dir {}", host::shell::program(), request.folder.quoted());
         let lines =
             [table::lines(&table::states(&mut cluster_of_folder)), vec![String::new()], how, vec![end]]
                 .concat();
@@ -76,10 +76,15 @@ fn how_to_ask(
     folder: &Folder,
 ) -> Vec<String> {
     let example = options::example(lab);
-    let ask = format!("ask:  {} ask --dir {} {}", shell::program(), folder.quoted(), shell::quoted(&example));
+    let ask = format!(
+        "ask:  {} ask --dir {} {}",
+        host::shell::program(),
+        folder.quoted(),
+        host::shell::quoted(&example)
+    );
     let by_gateway = gateway.map(|gateway| gateway.usage(cluster.plan()));
     let by_gateway = by_gateway.map(|(what, example)| format!("{:<6}{example}", format!("{what}:")));
-    let has_commands = lab.default_workload().is_some() || shell::Standalone::get().is_none();
+    let has_commands = lab.default_workload().is_some() || host::shell::Standalone::get().is_none();
     by_gateway.into_iter().chain(has_commands.then_some(ask)).collect()
 }
 
@@ -131,7 +136,7 @@ fn open(
     if let Some(node) = affected.find(|node| cluster_of_folder.process(**node).is_some()) {
         return Err(cluster(format!(
             "{node} runs with other options; first run `{} down --dir {folder}`",
-            shell::program()
+            host::shell::program()
         )));
     }
     cluster_of_folder.renew(&program, request.port).map_err(cluster)?;

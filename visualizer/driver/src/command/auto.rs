@@ -2,8 +2,8 @@
 
 use child::job::{Generated, Generator, Job, NoScenario};
 use framework::testing::Lab;
+use host::supervisor::Activity;
 use search::{Query, Turn, Unsearched};
-use supervisor::Activity;
 
 use super::prepare::check_system;
 use crate::options::{Argument, Request};
@@ -48,7 +48,8 @@ impl Generator for Systems<'_> {
             arguments.push(Argument { name: "reduce".to_owned(), value: None });
         }
 
-        job.command = shell::line(&shell::command("search", job.lab), &Argument::words(&arguments));
+        job.command =
+            host::shell::line(&host::shell::command("search", job.lab), &Argument::words(&arguments));
         format!("found by: {}", job.command)
     }
 }
@@ -57,9 +58,9 @@ impl Generator for Systems<'_> {
 mod tests {
     use child::Process;
     use framework::testing::{LabOption, LabOptions, Predicate, Scenario, StepPredicate};
+    use host::supervisor::{FatalInput, Supervision};
     use models::register::Register;
     use search::CancelToken;
-    use supervisor::{FatalInput, Supervision};
 
     use super::*;
     use crate::command::prepare::prepare;

@@ -2,8 +2,8 @@
 
 use child::job::Job;
 use framework::testing::{Lab, Outcome, Predicate};
+use host::shell::{Console, ExitCode};
 use search::{Profile, Query, Settings, State, Strategy, Verdict};
-use shell::{Console, ExitCode};
 
 use super::output::print_json;
 use crate::doctor::{Diagnosis, Examined, Later};
@@ -35,7 +35,11 @@ pub(super) fn run(lab: &dyn Lab, request: &Request, job: &Job, console: &mut Con
         code => code,
     };
     let command = &request.command;
-    let search = command.replacen(&shell::command("doctor", job.lab), &shell::command("search", job.lab), 1);
+    let search = command.replacen(
+        &host::shell::command("doctor", job.lab),
+        &host::shell::command("search", job.lab),
+        1,
+    );
     // If a handler already fails in the first events, longer runs show nothing new.
     let sound = matches!(profile.search.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_));
     let growth = sound.then(|| growth::measure(lab, &request.lab, query.settings.supervision));

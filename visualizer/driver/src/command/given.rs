@@ -6,9 +6,9 @@ use child::Process;
 use child::job::Job;
 use explainer::Found;
 use framework::testing::{Lab, Predicate, View};
+use host::shell::{Console, ExitCode};
+use host::supervisor::Activity;
 use search::{Report, Results, Settings, Start, State, Strategy, Syntax};
-use shell::{Console, ExitCode};
-use supervisor::Activity;
 
 use super::auto::Systems;
 use super::output::Output;

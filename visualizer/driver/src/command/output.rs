@@ -5,9 +5,9 @@ use std::{io, mem};
 
 use child::job::{Answer, Finding, Job, Summary};
 use explainer::Found;
+use host::shell::{Console, ExitCode, Workspace};
 use search::{Results, Verdict};
 use serde::Serialize;
-use shell::{Console, ExitCode, Workspace};
 use trace::numbers::counted;
 use trace::text::{self, Layout, in_words, one_line};
 use trace::{TraceFile, TraceFileError};
@@ -80,7 +80,10 @@ impl<'a> Output<'a> {
                 Ok(())
             } else {
                 let show = |path| {
-                    ["Next:".to_owned(), format!("  {} show {}", shell::program(), shell::quoted(path))]
+                    [
+                        "Next:".to_owned(),
+                        format!("  {} show {}", host::shell::program(), host::shell::quoted(path)),
+                    ]
                 };
                 lines.extend(path.as_deref().into_iter().flat_map(show));
                 console.print(&lines)

@@ -6,8 +6,8 @@ use child::Process;
 use child::job::options::{Trait, definitions};
 use child::job::{Job, NoScenario, SearchOption, Setup};
 use framework::testing::Lab;
+use host::supervisor::Supervision;
 use search::{Feature, Peers, Strategy};
-use supervisor::Supervision;
 
 use crate::options::Request;
 
@@ -93,7 +93,7 @@ pub(super) fn check_system(job: &Job) -> Result<(), String> {
 fn validate(request: &Request, job: &Job) -> Result<(), String> {
     let query = job.complete_query()?;
     check_system(job)?;
-    if query.peers.is_some() && shell::Standalone::get().is_some() {
+    if query.peers.is_some() && host::shell::Standalone::get().is_some() {
         return Err("this program cannot share a search among processes; use `--threads`".to_owned());
     }
 

@@ -3,9 +3,9 @@
 use child::job::{Answer, Job, JobError};
 use explainer::Found;
 use framework::testing::{Lab, Tracked};
+use host::shell::{Console, ExitCode};
+use host::supervisor::Activity;
 use search::{Conclusion, Disk, DiskError, QueryError, Syntax};
-use shell::{Console, ExitCode};
-use supervisor::Activity;
 use trace::TraceFile;
 
 use super::auto::Systems;
@@ -74,7 +74,7 @@ pub(super) fn run(
     if !request.implied.is_empty() {
         let note = format!(
             "to keep the system small, this search added {}",
-            shell::line("", &request.implied).trim()
+            host::shell::line("", &request.implied).trim()
         );
         notes.push(note.clone());
         summary.notes.push(note);

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use clap_complete::Shell;
+use host::shell::{Console, ExitCode, Standalone};
 use models::paxos;
-use shell::{Console, ExitCode, Standalone};
 
 use super::{has, new, on_terminal, project};
 use crate::model::Model;
@@ -66,7 +66,7 @@ fn run(all: &[OsString], console: &mut Console<'_>) -> ExitCode {
             return run(&["help".into(), verb.into()], console);
         }
     }
-    let matches = match shell::parse(&mut definition(), all) {
+    let matches = match host::shell::parse(&mut definition(), all) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };

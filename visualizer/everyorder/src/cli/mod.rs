@@ -12,7 +12,7 @@ use std::io::{self, IsTerminal};
 use clap::builder::Resettable;
 use clap::{Arg, Command};
 use framework::testing::Lab;
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 /// The variable in which the installed command tells a project's program what the user typed to start it.
 const STARTED_AS: &str = "EVERYORDER_STARTED_AS";
@@ -37,7 +37,7 @@ fn definition(protocol: &dyn Lab) -> Command {
     let of_traces =
         [of_viewer("show").about("Step through a saved trace"), of_viewer("replay"), of_viewer("export")];
     Command::new("everyorder")
-        .bin_name(shell::program())
+        .bin_name(host::shell::program())
         .no_binary_name(true)
         .version(env!("CARGO_PKG_VERSION"))
         .about(protocol.about())
@@ -50,7 +50,7 @@ fn definition(protocol: &dyn Lab) -> Command {
 }
 
 fn on_terminal(run: impl FnOnce(&mut Console<'_>) -> ExitCode) -> std::process::ExitCode {
-    let code = shell::on_terminal(|console| {
+    let code = host::shell::on_terminal(|console| {
         console.width = trace::text::columns(io::stdout().is_terminal());
         run(console)
     });

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode};
 
 use super::source::Source;
 use crate::notices::{PACKAGE_PREFIX, profile};
@@ -86,10 +86,10 @@ pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         &format!(
             "Created a {} service with a bug in {}.",
             template.service,
-            portable::os::files::shown(&folder.join("src/protocol.rs"))
+            host::os::files::shown(&folder.join("src/protocol.rs"))
         ),
         "Next:",
-        &format!("  cd {}", shell::quoted(&folder.to_string_lossy())),
+        &format!("  cd {}", host::shell::quoted(&folder.to_string_lossy())),
         "  everyorder search    # the first build takes a few minutes",
     ]);
     console.written(written, ExitCode::Success)

@@ -4,7 +4,7 @@ use std::env;
 use std::ffi::OsString;
 
 use framework::testing::Lab;
-use shell::{Console, ExitCode, Standalone};
+use host::shell::{Console, ExitCode, Standalone};
 
 use super::{STARTED_AS, definition, has, on_terminal};
 use crate::notices;
@@ -26,11 +26,11 @@ pub fn main(protocol: &dyn Lab) -> std::process::ExitCode {
 }
 
 fn run(protocol: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    let matches = match shell::parse(&mut definition(protocol), args) {
+    let matches = match host::shell::parse(&mut definition(protocol), args) {
         Ok(matches) => matches,
         Err(error) => return console.clap(&error),
     };
-    shell::check_workload(args, console);
+    host::shell::check_workload(args, console);
     match matches.subcommand_name() {
         Some("search" | "doctor") => {
             notices::warn_if_unoptimized();
@@ -52,7 +52,7 @@ fn started_as() -> String {
     let (Ok(package), Ok(path)) = (env::var("CARGO_PKG_NAME"), env::current_exe()) else {
         return "everyorder".to_owned();
     };
-    let name = portable::os::files::program_name(&path);
+    let name = host::os::files::program_name(&path);
     let is_example = path.parent().is_some_and(|folder| folder.ends_with("examples"));
     let release = if cfg!(debug_assertions) { "" } else { " --release" };
     match (is_example, name == package) {

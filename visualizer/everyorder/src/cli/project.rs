@@ -7,9 +7,9 @@ use std::process::Command;
 
 use cargo_metadata::{DependencyKind, MetadataCommand, Package};
 use clap::{Arg, ArgAction, ArgMatches};
-use portable::os::process::exec;
-use shell::cargo::{self, Diagnostics};
-use shell::{Console, ExitCode, Problem};
+use host::os::process::exec;
+use host::shell::cargo::{self, Diagnostics};
+use host::shell::{Console, ExitCode, Problem};
 
 use super::STARTED_AS;
 
@@ -46,7 +46,8 @@ fn start(build: &ArgMatches, args: &[OsString], here: &Path) -> Result<Infallibl
     let mut cargo = cargo::command(here);
     let (program, _) = cargo::build(cargo.args(["build", &target]).args(release), name, Diagnostics::Shown)?;
     let typed: Vec<String> = release.map(str::to_owned).into_iter().chain(chosen.map(|_| target)).collect();
-    let error = exec(Command::new(&program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)));
+    let error =
+        exec(Command::new(&program).args(args).env(STARTED_AS, host::shell::line("everyorder", &typed)));
     Err((ExitCode::Internal, format!("cannot start `{}`: {error}", program.display())))
 }
 

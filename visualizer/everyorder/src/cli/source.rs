@@ -53,7 +53,7 @@ impl Source {
     pub(super) fn path(given: &Path) -> Result<Self, String> {
         let folders = [given.join("visualizer/everyorder"), given.to_owned()];
         let folder = folders.into_iter().find(|dir| has_package(dir, "everyorder"));
-        let folder = folder.and_then(|dir| portable::os::files::canonical(&dir).ok()).ok_or_else(|| {
+        let folder = folder.and_then(|dir| host::os::files::canonical(&dir).ok()).ok_or_else(|| {
             format!(
                 "`{}` does not contain everyorder; name its source with `--git URL`, `--path DIR` or `--registry NAME`",
                 given.display()
@@ -108,7 +108,7 @@ fn has_package(folder: &Path, name: &str) -> bool {
 fn patch(folder: &Path) -> Result<String, String> {
     let path = folder.join("Cargo.lock");
     let lock =
-        portable::read_text(&path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
+        host::read_text(&path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
 
     let mut patch = "\n# These packages are not published.\n[patch.crates-io]\n".to_owned();
     for entry in lock.split("[[package]]") {

@@ -1,7 +1,7 @@
 //! Finds the programs of labs in their manifests, through `cargo metadata`.
 
 use cargo_metadata::{Metadata, MetadataCommand, Package};
-use shell::{Console, ExitCode, Workspace};
+use host::shell::{Console, ExitCode, Workspace};
 
 /// The packages of a workspace.
 pub(super) struct Packages(Metadata);
@@ -19,7 +19,7 @@ pub(crate) struct LabProgram {
 impl Packages {
     /// Asks cargo. The error is the exit code; the reason has been printed.
     pub(super) fn read(workspace: &Workspace, console: &mut Console<'_>) -> Result<Self, ExitCode> {
-        shell::cargo::metadata(&workspace.root)
+        host::shell::cargo::metadata(&workspace.root)
             .and_then(|json| {
                 MetadataCommand::parse(json).map_err(|error| (ExitCode::Internal, error.to_string()))
             })

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use portable::counters;
+use host::counters;
 
 use super::Slot;
 use super::folder_limit::FolderLimit;

@@ -73,8 +73,7 @@ impl Slot {
         ]
         .map(|(name, value)| (name.to_owned(), value))
         .to_vec();
-        variables
-            .extend(portable::ALLOCATOR_VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        variables.extend(host::ALLOCATOR_VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
         if !self.processors.is_empty() {
             variables.push(("RAYON_NUM_THREADS".to_owned(), self.processors.len().to_string()));
         }
@@ -108,7 +107,7 @@ impl Slot {
         let mut with_source = job.clone();
         with_source.arguments.extend(["--source", "."].map(str::to_owned));
         if self.sandbox.run(&with_source, &mut || true)?.end
-            == End::Exited(shell::ExitCode::Usage.number().into())
+            == End::Exited(host::shell::ExitCode::Usage.number().into())
         {
             self.sandbox.run(&job, &mut || true)?;
         }

@@ -142,7 +142,7 @@ impl Node for Rigged {
 
         let is_transfer = || format!("{message:?}").contains("TransferLeadership");
         match SET.as_str() {
-            "unwritten" if is_transfer() => panic!("{}: part 7", portable::TODO),
+            "unwritten" if is_transfer() => panic!("{}: part 7", host::TODO),
             "ignored" if is_transfer() => {}
             _ => self.0.on_message(from, message, ctx),
         }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use framework::model::{Applied, CrashPoints, Transition};
 use framework::testing::{EncodeError, Event, Local, Sent, guard};
-use supervisor::Activity;
+use host::supervisor::Activity;
 
 use super::Walker;
 use crate::model::digest::{self, HandlerName};
