@@ -140,7 +140,7 @@ fn the_manual_shows_what_the_demo_prints() {
 
 #[test]
 fn the_fuzz_target_shows_a_trace_and_rejects_half_of_one() {
-    let bytes = include_bytes!("../../framework/trace/samples/double_vote.json");
+    let bytes = include_bytes!("../trace/samples/double_vote.json");
     assert!(exercise::exercise(bytes).is_some_and(|screen| screen.contains("server1")));
     assert_eq!(exercise::exercise(&bytes[..bytes.len() / 2]), None);
 }

@@ -2,7 +2,7 @@
 
 use framework::testing::{Event, HistoryVariable, Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Node};
-use replayer::Ground;
+use job::replay::Ground;
 use search::record::{Asked, Recorder};
 use search::{CancelToken, Query, Settings, State, Strategy, Trace, Verdict};
 use serde::{Deserialize, Serialize};
@@ -97,7 +97,7 @@ fn viewer(settings: &Settings, ask: Ask) -> String {
 
     let Settings { delivery, faults, .. } = Settings::default();
     let ground = Ground { asked, delivery, faults, start: path.start, origin: Default::default() };
-    match replayer::perform(&ground, &job, &CancelToken::default()).unwrap() {
+    match job::replay::perform(&ground, &job, &CancelToken::default()).unwrap() {
         Reply::Found { what, .. } | Reply::Nothing(what) => what,
         other => panic!("{other:?}"),
     }

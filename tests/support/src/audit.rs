@@ -29,7 +29,7 @@ pub(crate) fn audit(
         events.truncate(EVENTS_MAX);
     }
     let initial = State::supervised(&system, context.supervision)?;
-    let Some(wrong) = replayer::first_wrong_step(initial, &events, &context.rules, context.supervision)
+    let Some(wrong) = job::replay::first_wrong_step(initial, &events, &context.rules, context.supervision)
     else {
         return Ok(());
     };

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use explainer::Build;
 use format::TestRecord;
 use trace::TraceFile;
+use trace::explainer::Build;
 use trace::file::{SiteKind, VerdictKind};
 use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded, in_words, one_line};
@@ -73,8 +73,10 @@ pub(crate) struct Explainable {
 
 impl Explainable {
     pub(crate) fn explain(&self, root: &Path, build: &Build) -> Explained {
-        let explained =
-            self.trace.as_ref().map(|(path, file)| explainer::explain(file.clone(), Some(path), root, build));
+        let explained = self
+            .trace
+            .as_ref()
+            .map(|(path, file)| trace::explainer::explain(file.clone(), Some(path), root, build));
         let has_problem = explained.as_ref().is_some_and(|it| it.problem.is_some());
         let (explanation, model) = explained.and_then(|it| Some((it.explanation?, it.model))).unzip();
 
@@ -124,7 +126,7 @@ impl Diagnoser<'_> {
         // Tested code may have replaced the file, even by a pipe.
         let path = trace.as_ref().map(|trace| root.join(trace)).filter(|path| path.is_file());
         let file = path.as_ref().and_then(|path| TraceFile::load(path).ok());
-        let has_suspect = file.as_ref().is_some_and(explainer::has_suspect)
+        let has_suspect = file.as_ref().is_some_and(trace::explainer::has_suspect)
             && failure.cause != VerdictKind::Nondeterministic;
 
         let explainable = Explainable {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use framework::Address;
 use framework::testing::Event;
 use framework::testing::predicate::Rule;
-use replayer::{Inquiry, Stall, Survey};
+use job::replay::{Inquiry, Stall, Survey};
 use runner::FailureKind;
 use search::{Budget, Settings, Trace, Verdict};
 use trace::TraceFile;

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use format::Judgement;
-use replayer::Breaches;
+use job::replay::Breaches;
 use search::StepError;
 use serde::{Deserialize, Serialize};
 use trace::file::VerdictKind;

@@ -53,7 +53,7 @@ pub(crate) fn trace_file(
     let rules = if failure.breaches.is_some() { &[] } else { &context.rules[..] };
     let mut query = Query::new(settings.clone());
     query.settings.supervision = context.supervision;
-    let mut file = replayer::record(&query, results, origin, rules, |file| {
+    let mut file = job::replay::record(&query, results, origin, rules, |file| {
         strategy.clone_into(&mut file.search.strategy);
         if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
             add_cause(&mut file.verdict, failure, results);

@@ -70,7 +70,7 @@ const INTERNAL: u8 = 70;
 /// `results.jsonl` ([`Header`], then a [`TestRecord`] with each row), and the files made from it: `results.json`
 /// (Gradescope), `results.csv`, `junit.xml`.
 pub fn main(part: Part) -> ExitCode {
-    if let Some(job) = replayer::debug_job() {
+    if let Some(job) = job::replay::debug_job() {
         child::answer(&part, job, None);
     }
     match Child::enter() {

@@ -221,7 +221,7 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     };
     let layers = trace.system.picture().and_then(Picture::layers);
     let is_embedded = |event: &Event| match (event, layers) {
-        (Event::Deliver(it), Some(layers)) => replayer::is_embedded(layers, it.from, it.to, &it.message),
+        (Event::Deliver(it), Some(layers)) => job::replay::is_embedded(layers, it.from, it.to, &it.message),
         (Event::Fire { timer, .. }, Some(layers)) => layers.embeds(&timer.timer),
         _ => false,
     };

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Sender};
 use std::thread::{self, JoinHandle};
 
-use explainer::Build;
+use trace::explainer::Build;
 
 use crate::causes::Clarity;
 use crate::diagnosis::{Diagnosis, Explainable, Explained};

@@ -6,7 +6,7 @@
 use std::sync::{Mutex, PoisonError};
 
 use host::supervisor::Capture;
-use replayer::Ground;
+use job::replay::Ground;
 use search::record::{Asked, system_of};
 use search::{CancelToken, Settings, State};
 use trace::file::TestOrigin;
@@ -36,7 +36,7 @@ impl Replay {
         let ground = system.map(|(start, settings)| Ground {
             asked: Asked::of(settings, &[]),
             delivery: match &self.job.setup {
-                Setup::Trace { network, .. } => replayer::delivery_of(network),
+                Setup::Trace { network, .. } => job::replay::delivery_of(network),
                 Setup::Arguments(_) => settings.delivery.clone(),
             },
             faults: settings.faults.clone(),
@@ -46,7 +46,7 @@ impl Replay {
         match &self.cancel {
             Some(cancel) => {
                 let mut answer = ground.and_then(|ground| {
-                    replayer::perform_with_rules(&ground, &context.rules, &self.job, cancel)
+                    job::replay::perform_with_rules(&ground, &context.rules, &self.job, cancel)
                 });
                 if let Ok(Reply::Ran { limits: of_stage, .. }) = &mut answer {
                     *of_stage = limits;
@@ -55,7 +55,7 @@ impl Replay {
             }
             None => {
                 let silence = self.silence.lock().unwrap_or_else(PoisonError::into_inner).take();
-                replayer::debug(ground, &self.job, silence)
+                job::replay::debug(ground, &self.job, silence)
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use framework::testing::Envelope;
-use replayer::{Inquiry, symptom};
+use job::replay::{Inquiry, symptom};
 use runner::Departure;
 use search::{Settings, State, Trace, Verdict};
 use trace::file::{MessageId, TraceFile};

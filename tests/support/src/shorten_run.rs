@@ -6,7 +6,7 @@ use framework::Address;
 use framework::testing::predicate::{Bearing, Rule};
 use framework::testing::{Event, guard};
 use host::supervisor::Stopwatch;
-use replayer::{Inquiry, symptom};
+use job::replay::{Inquiry, symptom};
 use runner::{FailureKind, TimedEvent};
 use search::{Settings, State, Trace, Verdict};
 
@@ -73,7 +73,7 @@ fn is_explained_as_it_is(context: &Context, trace: &Trace, verdict: &Verdict) ->
     matches!(verdict, Verdict::Violated { .. })
         && trace.events.len() > LONG
         && rules.iter().all(Rule::is_windowed)
-        && replayer::first_wrong_step(trace.start.clone(), &trace.events, rules, supervision).is_some()
+        && job::replay::first_wrong_step(trace.start.clone(), &trace.events, rules, supervision).is_some()
 }
 
 /// The events of a run up to the last result that a verdict blames, if the test has judged the results only afterwards.
@@ -136,7 +136,8 @@ fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Optio
     rules.retain(|rule| {
         explained.contains(&cause_of_rule(rule.name())) && inquiry.bearing(rule) == Bearing::Likely
     });
-    let wrong = replayer::first_wrong_step(trace.start.clone(), &trace.events, &rules, context.supervision)?;
+    let wrong =
+        job::replay::first_wrong_step(trace.start.clone(), &trace.events, &rules, context.supervision)?;
     Some((rules, STEPS_MAX.min(trace.events.len() - wrong.event + STEPS_MIN)))
 }
 

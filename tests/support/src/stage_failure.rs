@@ -104,7 +104,7 @@ pub(crate) fn goal_missed(stage: &StageContext<'_>, results: &Results, is_stuck:
     };
     let rules = if stage.context.verdict_only { &[][..] } else { &stage.context.rules };
     let nearest = missed.goals.first();
-    let wrong = nearest.and_then(|near| replayer::way_to_wrong_step(&near.trace, stage.settings, rules));
+    let wrong = nearest.and_then(|near| job::replay::way_to_wrong_step(&near.trace, stage.settings, rules));
     // These lines are about the path to the nearest state, which is then not the one that is shown.
     if wrong.is_none() {
         missed.lines().iter().for_each(|line| failure.say(line));

@@ -34,7 +34,7 @@ fn wrong_step(from: usize) -> Option<usize> {
     let initial = State::supervised(&system, supervision).unwrap();
     let events = vec![initial.events(&Delivery::default()).remove(0); 6_000];
     let rule = Rule::new("early", move |_, number| (number >= from).then(|| Breach::at(number, "late")));
-    replayer::first_wrong_step(initial, &events, &[rule], supervision).map(|wrong| wrong.event)
+    job::replay::first_wrong_step(initial, &events, &[rule], supervision).map(|wrong| wrong.event)
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn a_windowed_rule_sees_the_states_before_any_event_of_a_long_path() {
             (count(number) == late).then(|| Breach::at(count(number - 4_000), "long ago"))
         });
         let supervision = Settings::default().supervision;
-        let wrong = replayer::first_wrong_step(initial.clone(), &events, &[rule.windowed()], supervision);
+        let wrong = job::replay::first_wrong_step(initial.clone(), &events, &[rule.windowed()], supervision);
         assert_eq!(wrong.map(|wrong| wrong.event), Some(late - 4_000));
     }
 }
@@ -77,7 +77,7 @@ fn cause(bearings: &[Bearing], stage_start: usize) -> Option<usize> {
         Rule::new(event.to_string(), move |_, number| (number == event).then(|| Breach::at(event, "")))
             .leading_to(move |_| bearing)
     };
-    let inquiry = replayer::Inquiry {
+    let inquiry = job::replay::Inquiry {
         onsets: &[],
         rules: &Vec::from_iter((1..).zip(bearings).map(rule)),
         symptom: Some(Symptom::Violation("3")),

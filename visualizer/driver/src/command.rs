@@ -9,12 +9,12 @@ mod search;
 
 use std::ffi::OsString;
 
-use child::job::{Job, NoScenario, SearchOption};
-use child::{Ending, Process};
-use explainer::Found;
 use framework::testing::Lab;
 use host::shell::{Console, ExitCode};
 use host::supervisor::{Activity, CancelToken, Supervision};
+use job::process::{Ending, Process};
+use job::{Job, NoScenario, SearchOption};
+use trace::explainer::Found;
 
 pub use self::given::Prepared;
 use self::prepare::prepare;

@@ -4,7 +4,7 @@
 //! [supervised](supervisor); so a lab that does not compile breaks only itself, and a handler that ends its process is
 //! reported like any other mistake.
 //!
-//! A supervised driver does *not* print: it sends its [answer](explainer::Answer) to the process that started it. Only the commands that
+//! A supervised driver does *not* print: it sends its [answer](trace::explainer::Answer) to the process that started it. Only the commands that
 //! run nodes as [processes](deploy) use the terminal themselves.
 //!
 //! # The smallest example
@@ -20,7 +20,7 @@
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `command.rs`, `command/`, `options.rs`, `help.rs` | `search` and `doctor`, and their command lines; `child::job` defines the options of a search |
+//! | `command.rs`, `command/`, `options.rs`, `help.rs` | `search` and `doctor`, and their command lines; `job::process::job` defines the options of a search |
 //! | `json.rs`, `missed.rs`, `finish.rs` | the JSON report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
 //! | `live.rs` | the system of a viewer's question |
@@ -49,14 +49,14 @@ use std::ffi::OsString;
 use std::io;
 use std::process::ExitCode as ProcessExitCode;
 
-use child::job::{amount, set_up};
-use child::{answer_search, supervised, unsupervised};
 use deploy::Gateway;
 use framework::testing::Lab;
+use job::process::{answer_search, supervised, unsupervised};
+use job::{amount, set_up};
 use trace::question::Job;
 
-pub use child::Demo;
 pub use command::Prepared as PreparedSearch;
+pub use job::Demo;
 pub use live::perform;
 
 /// The `main` of a lab's driver.
@@ -80,10 +80,10 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
     if let Some(code) = deploy::enter_with(&[lab], gateway) {
         return Some(code);
     }
-    if let Some(job) = replayer::debug_job() {
+    if let Some(job) = job::replay::debug_job() {
         let silence = host::supervisor::Capture::start().ok();
         let ground = live::ground(lab, &job, host::supervisor::Supervision::none());
-        replayer::debug(ground.map(|(ground, _)| ground), &job, silence);
+        job::replay::debug(ground.map(|(ground, _)| ground), &job, silence);
     }
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     if args.first().is_some_and(|word| word == together::JOIN) {

@@ -2,12 +2,11 @@
 
 use std::ffi::OsString;
 
-use child::job;
 use framework::Address;
 use framework::testing::predicate::Rule;
 use framework::testing::{Envelope, Lab, Local, Scenario};
 use host::supervisor::{Activity, Supervision};
-use replayer::{Ground, delivery_of};
+use job::replay::{Ground, delivery_of};
 use search::record::Asked;
 use search::{CancelToken, State};
 use trace::file::{Encoded, TraceFile};
@@ -23,7 +22,7 @@ pub fn perform(
     supervision: &'static Supervision,
 ) -> Result<Reply, String> {
     let (ground, rules) = ground(lab, job, supervision)?;
-    replayer::perform_with_rules(&ground, &rules, job, cancel)
+    job::replay::perform_with_rules(&ground, &rules, job, cancel)
 }
 
 /// Returns the system of a job, and its explaining rules.

@@ -1,14 +1,14 @@
-//! The command lines of `search`, `doctor` and `explore`: the lab's options, [those of a search](child::job::options), and the command's own.
+//! The command lines of `search`, `doctor` and `explore`: the lab's options, [those of a search](job::options), and the command's own.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use child::job::SearchOption;
-use child::job::options::{self, Definition, SEARCH, Trait};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use framework::testing::{Bound, Lab, LabOption, LabOptions};
+use job::SearchOption;
+use job::options::{self, Definition, SEARCH, Trait};
 use search::Strategy;
 
 use crate::help;
@@ -393,9 +393,9 @@ pub(crate) fn own_options(matches: &ArgMatches, own: &[LabOption]) -> BTreeMap<S
 mod tests {
     use std::time::Duration;
 
-    use child::job::Job;
     use framework::Address;
     use framework::testing::Scenario;
+    use job::Job;
     use models::register::Register;
     use search::{Delivery, Faults, Settings};
 

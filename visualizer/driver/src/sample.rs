@@ -168,7 +168,7 @@ fn the_samples_are_current() {
         // They would change with every edit of the models.
         today.set_sites(&[]);
         if std::env::var_os("UPDATE_SAMPLES").is_some() {
-            let folder = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../framework/trace/samples"));
+            let folder = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../trace/samples"));
             today.save(&folder.join(format!("{name}.json"))).unwrap();
         }
         assert_eq!(trace::sample::named(name), today, "run this test with UPDATE_SAMPLES=1");

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use child::job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};
 use foreign::{CheckError, Host, Hosted, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
+use job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};
 use search::{Disk, Query, Results, Settings, Start, Strategy, Syntax, Verdict};
 use trace::text::in_words;
 

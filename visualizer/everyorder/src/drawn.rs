@@ -1,7 +1,7 @@
 //! The systems that a protocol generates for [`Strategy::Auto`](search::Strategy::Auto).
 
-use child::job::{Generated, Generator, Job, NoScenario};
 use framework::testing::{Lab, LabOptions};
+use job::{Generated, Generator, Job, NoScenario};
 use search::{Query, Turn, Unsearched, Variation};
 
 /// A check only borrows its protocol, so it generates this many systems in advance. The default budget reaches about as many.

@@ -1,6 +1,5 @@
 //! A system together with its properties.
 
-use child::job::Setup;
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::picture::Picture;
@@ -8,6 +7,7 @@ use framework::testing::{
     Action, Guidance, Links, Pace, Predicate, Scenario, StepPredicate, System, SystemError, Workload,
 };
 use framework::{Address, Client, Drift, Node};
+use job::Setup;
 
 /// Nodes, and the properties that they should have.
 ///

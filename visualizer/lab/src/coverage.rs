@@ -7,9 +7,9 @@ use std::process::Stdio;
 use std::{fs, process};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
-use explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
 use host::output;
 use host::shell::{Console, ExitCode, Problem, Workspace};
+use trace::explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
 use trace::{code, text};
 
 /// The count of each line that has code, by file.

@@ -1,7 +1,7 @@
 //! Prints a trace that a driver has found, with its explanation.
 
-use explainer::{Build, Found, explain, has_suspect};
 use host::shell::{Console, Standalone, Workspace};
+use trace::explainer::{Build, Found, explain, has_suspect};
 use trace::text::Layout;
 
 /// Prints the report, the explanation and the next commands. `may_build` says whether cargo may build the lab with coverage counters.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use explainer::{Build, Tools};
 use host::shell::{Console, ExitCode, Problem, Workspace};
 use serde_json::json;
+use trace::explainer::{Build, Tools};
 use trace::file::{Site, SiteKind};
 use trace::numbers::counted;
 use trace::text::Place;
@@ -50,7 +50,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         }),
         _ => Build::Local,
     };
-    let mut explained = explainer::explain(trace, Some(&path), &root, &build);
+    let mut explained = trace::explainer::explain(trace, Some(&path), &root, &build);
     explained.problem.take().map_or(Ok(()), Err)?;
 
     let model = explained.model.staged();

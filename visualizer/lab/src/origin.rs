@@ -43,12 +43,15 @@ pub(crate) fn build(
         code
     };
     let root = found.map_err(|error| fail(error.to_string(), ExitCode::Usage))?.root;
-    let (kind, name) = explainer::target(trace).map_err(|(code, problem)| fail(problem, code))?;
+    let (kind, name) = trace::explainer::target(trace).map_err(|(code, problem)| fail(problem, code))?;
     let settings = if debug { &["debug=2", "opt-level=0"][..] } else { &[] };
     let options = |package: &str| {
         Vec::from_iter(settings.iter().map(|it| format!("--config=profile.dev.package.{package}.{it}")))
     };
-    let built =
-        cargo::build(&mut explainer::build_command(&root, (kind, &name), options), &name, Diagnostics::Shown);
+    let built = cargo::build(
+        &mut trace::explainer::build_command(&root, (kind, &name), options),
+        &name,
+        Diagnostics::Shown,
+    );
     Ok(built.map_err(|(code, problem)| fail(problem + otherwise, code))?.0)
 }

@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 
-use explainer::Answer;
 use host::shell::{Console, ExitCode, SearchAnswer};
 use host::supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Supervisor};
+use trace::explainer::Answer;
 use trace::numbers::counted;
 use trace::text;
 

@@ -4,14 +4,14 @@ use std::ffi::OsString;
 use std::io;
 use std::time::{Duration, Instant};
 
-use child::Process;
 use driver::PreparedSearch;
-use explainer::Found;
 use host::shell::{Console, ExitCode};
 use host::supervisor::{Child, Progress};
+use job::process::Process;
 use prover::{Growth, Prover, Stop};
 use search::{Results, Settings, State, Status, Verdict};
 use serde::{Deserialize, Serialize};
+use trace::explainer::Found;
 use trace::text::in_words;
 
 use crate::provable::Provable;
@@ -57,7 +57,7 @@ pub(crate) enum Outcome {
     /// The code lacks these features, which the user has asked for.
     Lacks(Vec<String>),
     /// A failure or an error, as `search` reports it.
-    Failed(explainer::Answer<host::shell::Answer>),
+    Failed(trace::explainer::Answer<host::shell::Answer>),
 }
 
 impl Outcome {
@@ -105,7 +105,7 @@ pub(crate) fn answer(provable: &dyn Provable, args: &[OsString], child: Child) -
     let outcome = outcome.unwrap_or_else(|code| {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let rest = host::shell::Answer { code: code.number(), out: text(&out), err: text(&err) };
-        Outcome::Failed(explainer::Answer { rest, found })
+        Outcome::Failed(trace::explainer::Answer { rest, found })
     });
     child.finish(&serde_json::to_vec(&outcome)?)
 }

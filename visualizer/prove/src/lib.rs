@@ -29,7 +29,7 @@ pub use provable::{Arguments, Provable, System};
 /// The `main` of a lab's prover. Its arguments are those after `cargo lab prove <lab>`.
 pub fn main(provable: &dyn Provable) -> ExitCode {
     let args: Vec<OsString> = std::env::args_os().skip(1).collect();
-    if let Some(code) = child::supervised(|child| attempt::answer(provable, &args, child)) {
+    if let Some(code) = job::process::supervised(|child| attempt::answer(provable, &args, child)) {
         return code;
     }
 

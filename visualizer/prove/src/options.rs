@@ -3,11 +3,11 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
-use child::job::amount;
 use clap::Command;
 use clap::builder::Resettable;
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
+use job::amount;
 
 use crate::provable::{Arguments, Provable, System};
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use child::job::Job;
 use framework::testing::{Lab, Predicate};
+use job::Job;
 use prover::Problem;
 
 /// Options of `search` that describe a system: their names without dashes, and their values.

@@ -172,7 +172,7 @@ pub(crate) fn conclude(
 }
 
 fn print_failure(
-    answer: &explainer::Answer<host::shell::Answer>,
+    answer: &trace::explainer::Answer<host::shell::Answer>,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     console.print(&[""])?;

@@ -344,8 +344,10 @@ mod tests {
     use super::*;
 
     fn violated() -> TraceFile {
-        TraceFile::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../trace/samples/violated.json"))
-            .unwrap()
+        TraceFile::load(
+            &Path::new(env!("CARGO_MANIFEST_DIR")).join("../../visualizer/trace/samples/violated.json"),
+        )
+        .unwrap()
     }
 
     fn refusal(json: &str) -> String {

@@ -280,7 +280,7 @@ mod tests {
             ("tests/support/src/lib.rs", "clientserver part2 part3"),
             ("search/src/lib.rs", "clientserver part2 part3"),
             ("labs/raft/src/client.rs", "clientserver part2 part3"),
-            ("visualizer/explainer/src/lib.rs", "clientserver part2 part3"),
+            ("visualizer/trace/src/explainer/mod.rs", "clientserver part2 part3"),
             ("visualizer/src/lib.rs", ""),
             ("labs/raft/README.md", ""),
             ("HANDOUT.json", ""),

@@ -8,9 +8,9 @@ mod watched;
 
 use std::marker::PhantomData;
 
-use child::job::Job;
 use clap::Command;
 use framework::testing::{Lab, Predicate};
+use job::Job;
 use prove::{Arguments, Provable, System};
 use prover::Problem;
 use raft::Reconfigurable;

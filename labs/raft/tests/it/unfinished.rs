@@ -124,7 +124,7 @@ fn first_breach(method: &'static str) -> Option<String> {
     let events: Vec<_> = run.trace().events().map(|timed| timed.event.clone()).collect();
     let rules = Group::<Forgetful>::of(&system).rules();
     let supervision = search::Settings::default().supervision;
-    replayer::first_wrong_step(State::initial(&system).unwrap(), &events, &rules, supervision)
+    job::replay::first_wrong_step(State::initial(&system).unwrap(), &events, &rules, supervision)
         .map(|wrong| wrong.reason)
 }
 
@@ -185,7 +185,7 @@ fn elections_alone_need_no_working_log() {
         let events: Vec<_> = run.trace().events().map(|timed| timed.event.clone()).collect();
         let supervision = search::Settings::default().supervision;
         assert_eq!(
-            replayer::first_wrong_step(State::initial(&system).unwrap(), &events, &rules, supervision),
+            job::replay::first_wrong_step(State::initial(&system).unwrap(), &events, &rules, supervision),
             None
         );
     }

@@ -66,7 +66,7 @@ fn the_trace_of_different_entries_is_the_fixture_of_the_viewer() {
 fn is_the_fixture(name: &str, found: &Results, settings: &Settings, strategy: &str) {
     let origin = trace::file::Origin { lab: "raft".to_owned(), ..Default::default() };
     let trace = search::record::record(found, settings, origin, strategy).expect("it was found");
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../framework/trace/samples");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../visualizer/trace/samples");
     let path = std::path::Path::new(folder).join(format!("{name}.json"));
     if std::env::var_os("UPDATE_FIXTURES").is_some() {
         trace.save(&path).unwrap();

@@ -88,7 +88,7 @@ fn assert_replays(release: &str) {
     let file = stored_trace(release);
     assert_eq!(file.steps.len(), 11);
 
-    let ground = replayer::Ground {
+    let ground = job::replay::Ground {
         asked: Asked::of(&Settings::default(), &[]),
         delivery: Default::default(),
         faults: Default::default(),
@@ -96,7 +96,7 @@ fn assert_replays(release: &str) {
         origin: Default::default(),
     };
     let job = Job::of_events(&file, 0..file.steps.len());
-    let reply = replayer::perform(&ground, &job, &CancelToken::default());
+    let reply = job::replay::perform(&ground, &job, &CancelToken::default());
 
     let Ok(Reply::Ran { trace, stuck: None, .. }) = reply else { panic!("{reply:?}") };
     assert_eq!(effects(&trace), effects(&file));

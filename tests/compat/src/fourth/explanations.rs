@@ -7,7 +7,7 @@ use everyorder::trace::model::picture::Room;
 use everyorder::trace::question::{Job, Reply};
 use everyorder::trace::text::Explanation;
 use everyorder::trace::{Model, TraceFile};
-use replayer::Ground;
+use job::replay::Ground;
 
 use super::Fallible;
 use super::ledger::{at_most, system};
@@ -66,13 +66,13 @@ fn replay() -> Fallible {
     for is_careful in [false, true] {
         let ground = Ground {
             asked: Asked::of(&settings, &[]),
-            delivery: replayer::delivery_of(&file.network),
+            delivery: job::replay::delivery_of(&file.network),
             faults: settings.faults.clone(),
             start: State::initial(&system(2, is_careful))?,
             origin: file.origin.clone(),
         };
         let Reply::Ran { trace, stuck: None, .. } =
-            replayer::perform(&ground, &job, &CancelToken::default())?
+            job::replay::perform(&ground, &job, &CancelToken::default())?
         else {
             panic!("the events did not happen again")
         };

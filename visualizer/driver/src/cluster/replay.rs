@@ -5,17 +5,17 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use child::job::amount;
 use clap::{Command, value_parser};
 use deploy::replay::{self, Finding, Problem as Found, Replayed, Settings};
-use explainer::Build;
 use framework::testing::predicate::Unmet;
 use framework::testing::{Lab, Scenario};
 use host::shell::{Console, ExitCode, Workspace};
 use host::supervisor::Supervision;
+use job::amount;
 use search::State;
 use search::record::{Asked, Recorder};
 use trace::TraceFile;
+use trace::explainer::Build;
 use trace::file::{self, BlamedField, Options, Origin, VerdictKind};
 use trace::numbers::{counted, grouped, rough, seconds};
 use trace::text::{self, Layout};
@@ -153,7 +153,8 @@ fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
     let layout = Layout { next, width: console.width, ..Layout::default() };
     let events = text::account(trace, &Layout { next: Vec::new(), ..layout.clone() });
     let root = Workspace::of_project(&console.here).root;
-    [events, explainer::explain(trace.clone(), None, &root, &Build::Never).conclusion(&layout)].concat()
+    [events, trace::explainer::explain(trace.clone(), None, &root, &Build::Never).conclusion(&layout)]
+        .concat()
 }
 
 /// The result in a few lines.

@@ -1,8 +1,8 @@
 //! The systems that a lab generates for `--strategy auto`. Each search is that of an ordinary command line, which a finding prints.
 
-use child::job::{Generated, Generator, Job, NoScenario};
 use framework::testing::Lab;
 use host::supervisor::Activity;
+use job::{Generated, Generator, Job, NoScenario};
 use search::{Query, Turn, Unsearched};
 
 use super::prepare::check_system;
@@ -56,9 +56,9 @@ impl Generator for Systems<'_> {
 
 #[cfg(test)]
 mod tests {
-    use child::Process;
     use framework::testing::{LabOption, LabOptions, Predicate, Scenario, StepPredicate};
     use host::supervisor::{FatalInput, Supervision};
+    use job::process::Process;
     use models::register::Register;
     use search::CancelToken;
 

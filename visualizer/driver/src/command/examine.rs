@@ -1,8 +1,8 @@
 //! The command `doctor`: runs its searches, and prints the diagnosis.
 
-use child::job::Job;
 use framework::testing::{Lab, Outcome, Predicate};
 use host::shell::{Console, ExitCode};
+use job::Job;
 use search::{Profile, Query, Settings, State, Strategy, Verdict};
 
 use super::output::print_json;

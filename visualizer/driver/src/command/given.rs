@@ -2,13 +2,13 @@
 
 use std::ffi::OsString;
 
-use child::Process;
-use child::job::Job;
-use explainer::Found;
 use framework::testing::{Lab, Predicate, View};
 use host::shell::{Console, ExitCode};
 use host::supervisor::Activity;
+use job::Job;
+use job::process::Process;
 use search::{Report, Results, Settings, Start, State, Strategy, Syntax};
+use trace::explainer::Found;
 
 use super::auto::Systems;
 use super::output::Output;

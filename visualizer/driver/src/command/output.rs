@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::{io, mem};
 
-use child::job::{Answer, Finding, Job, Summary};
-use explainer::Found;
 use host::shell::{Console, ExitCode, Workspace};
+use job::{Answer, Finding, Job, Summary};
 use search::{Results, Verdict};
 use serde::Serialize;
+use trace::explainer::Found;
 use trace::numbers::counted;
 use trace::text::{self, Layout, in_words, one_line};
 use trace::{TraceFile, TraceFileError};

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use child::Process;
-use child::job::options::{Trait, definitions};
-use child::job::{Job, NoScenario, SearchOption, Setup};
 use framework::testing::Lab;
 use host::supervisor::Supervision;
+use job::options::{Trait, definitions};
+use job::process::Process;
+use job::{Job, NoScenario, SearchOption, Setup};
 use search::{Feature, Peers, Strategy};
 
 use crate::options::Request;

@@ -1,12 +1,12 @@
 //! The command `search`: runs a job, with other processes if there are any, and adds the command's notes to its report.
 
-use child::job::{Answer, Job, JobError};
-use explainer::Found;
 use framework::testing::{Lab, Tracked};
 use host::shell::{Console, ExitCode};
 use host::supervisor::Activity;
+use job::{Answer, Job, JobError};
 use search::{Conclusion, Disk, DiskError, QueryError, Syntax};
 use trace::TraceFile;
+use trace::explainer::Found;
 
 use super::auto::Systems;
 use super::output::Output;

@@ -46,7 +46,7 @@ fn model() -> Model {
 #[test]
 fn each_prefix_replays_as_it_was_recorded() {
     let mut file = TraceFile::parse(Path::new("diary.json"), include_bytes!("diary.json")).unwrap();
-    let ground = replayer::Ground {
+    let ground = job::replay::Ground {
         asked: Asked::of(&Settings::default(), &[]),
         delivery: Default::default(),
         faults: Default::default(),
@@ -60,7 +60,7 @@ fn each_prefix_replays_as_it_was_recorded() {
     assert!(views(&file)[6].contains("1735862400"));
     while !file.steps.is_empty() {
         let job = Job::of_events(&file, 0..file.steps.len());
-        let reply = replayer::perform(&ground, &job, &CancelToken::default());
+        let reply = job::replay::perform(&ground, &job, &CancelToken::default());
         let Ok(Reply::Ran { trace, stuck: None, .. }) = reply else { panic!("{reply:?}") };
         assert_eq!(views(&trace), views(&file));
         file.steps.pop();

@@ -301,7 +301,7 @@ mod cache {
         {
             let query = Query::new(settings.clone());
             let file = query.record(&query.run(&paced(saved)).unwrap().results, Origin::default()).unwrap();
-            let ground = replayer::Ground {
+            let ground = job::replay::Ground {
                 asked: Asked::of(&settings, &[]),
                 delivery: Delivery::default(),
                 faults: Faults::default(),
@@ -310,7 +310,7 @@ mod cache {
             };
             let job = Job::of_events(&file, 0..file.steps.len());
             let Ok(Reply::Ran { trace, stuck: None, .. }) =
-                replayer::perform(&ground, &job, &CancelToken::default())
+                job::replay::perform(&ground, &job, &CancelToken::default())
             else {
                 panic!("a trace of {saved:?} clients does not replay with {now:?} ones");
             };

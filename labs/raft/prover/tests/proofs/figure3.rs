@@ -1,7 +1,7 @@
 //! Proofs with only the invariants of the paper's Figure 3. The lab's other properties would report a deep bug long before it does harm.
 
-use child::job::Job;
 use framework::testing::{Bound, Guidance, Lab, LabOption, LabOptions, Predicate, Scenario, System};
+use job::Job;
 use prove::{Arguments, Provable};
 use prover::Problem;
 

@@ -1,7 +1,7 @@
 //! Lists with only the systems that may be skipped, and one more after them. A whole list takes most of a minute.
 
-use child::job::Job;
 use framework::testing::{Lab, Predicate};
+use job::Job;
 use prove::{Arguments, Provable, System};
 use prover::Problem;
 
