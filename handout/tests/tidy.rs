@@ -50,7 +50,7 @@ fn in_the_students_tools_only_portable_knows_the_operating_system() {
     let only_for_unix = [
         "search/allocator",
         "search/dataflow",
-        "search/isolation",
+        "visualizer/everyorder/src/isolation",
         "labs/etcd",
         "handout/src",
         "handout/fixture",

@@ -16,7 +16,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
 use cpu_time::ProcessTime;
-use foreign::{Host, Identity};
+use everyorder::foreign::{Host, Identity};
 use framework::testing::Links;
 use search::{Query, Results, Strategy, Verdict};
 

@@ -1,6 +1,6 @@
 //! The study of `omnipaxos`, on its own memory storage. Its fields are private, so identity is the input history.
 
-use foreign::{Foreign, Host, Identity, Outputs};
+use everyorder::foreign::{Foreign, Host, Identity, Outputs};
 use framework::Address;
 use framework::testing::{Action, Guidance, Links, Outcome, Predicate, Shape, System, SystemError};
 use omnipaxos::messages::Message;

@@ -1,6 +1,6 @@
 //! A system of a study, with its properties and its known findings.
 
-use foreign::{Host, Identity};
+use everyorder::foreign::{Host, Identity};
 use framework::Data;
 use framework::testing::{Guidance, Links, Predicate, System, SystemError};
 use search::Settings;

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use cpu_time::ProcessTime;
-use foreign::{Checked, Host, Hosted, Identity};
+use everyorder::foreign::{Checked, Host, Hosted, Identity};
 use framework::testing::{Links, System, SystemError};
 use search::{Prepared, Query, QueryError, Results, Settings, Start, Verdict};
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use foreign::{CheckError, Host, Hosted, Identity};
+use crate::foreign::{CheckError, Host, Hosted, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};

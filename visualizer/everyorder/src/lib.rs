@@ -91,17 +91,20 @@ compile_error!(
 rustflags = [\"--cfg\", \"tokio_unstable\"]"
 );
 
+#[cfg(all(feature = "async", tokio_unstable))]
+pub mod asynchronous;
 mod check;
 #[cfg(feature = "cli")]
 mod cli;
 mod drawn;
+pub mod foreign;
+#[cfg_attr(not(feature = "async"), expect(dead_code, unused_imports, reason = "async nodes use the rest"))]
+mod isolation;
 mod model;
 mod notices;
 mod protocol;
 mod report;
 
-#[cfg(feature = "async")]
-pub use asynchronous;
 pub use check::Check;
 #[cfg(feature = "cli")]
 pub use cli::{installed::installed_main, program::main};
@@ -117,4 +120,4 @@ pub use model::Model;
 pub use protocol::Protocol;
 pub use report::Report;
 pub use search::{Strategy, Verdict};
-pub use {foreign, runner, search, trace};
+pub use {runner, search, trace};

@@ -1,6 +1,6 @@
 //! A system together with its properties.
 
-use foreign::{Foreign, Host};
+use crate::foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::picture::Picture;
 use framework::testing::{

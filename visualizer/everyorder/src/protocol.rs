@@ -62,7 +62,7 @@ impl Protocol {
     fn model(&self, options: &LabOptions) -> Result<Model, String> {
         let workload = options.workload.as_deref().or(self.workload).map(str::to_owned);
         let options = LabOptions { workload, ..options.clone() };
-        foreign::build_isolated(|| (self.build)(&options))
+        crate::foreign::build_isolated(|| (self.build)(&options))
     }
 }
 

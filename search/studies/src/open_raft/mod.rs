@@ -5,8 +5,8 @@ mod server;
 mod storage;
 mod view;
 
-use asynchronous::{Async, Caller, Clock, Event};
-use foreign::{Host, Identity};
+use everyorder::asynchronous::{Async, Caller, Clock, Event};
+use everyorder::foreign::{Host, Identity};
 use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{Action, Guidance, Links, Predicate, System, SystemError, Workload, predicate};

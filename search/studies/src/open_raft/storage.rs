@@ -4,7 +4,7 @@ use std::io::Cursor;
 use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use asynchronous::Io;
+use everyorder::asynchronous::Io;
 use framework::testing::{decode, encode};
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::{

@@ -1,6 +1,6 @@
 //! A cluster of servers, with the actions that its features allow.
 
-use foreign::Host;
+use everyorder::foreign::Host;
 use framework::testing::{Action, System, SystemError};
 
 use super::server::{Call, Server, address};

@@ -1,6 +1,6 @@
 //! The messages of the study: the library's protobuf messages, and the reads of clients.
 
-use foreign::Codec;
+use everyorder::foreign::Codec;
 use protobuf::{Message as _, ProtobufEnum};
 use raft::eraftpb as pb;
 use serde::ser::SerializeStruct;

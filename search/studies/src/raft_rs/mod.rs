@@ -8,7 +8,7 @@ mod server;
 mod storage;
 mod view;
 
-use foreign::Identity;
+use everyorder::foreign::Identity;
 use framework::testing::{Guidance, Links};
 use search::Settings;
 

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use foreign::{Opaque, Outputs};
+use everyorder::foreign::{Opaque, Outputs};
 use protobuf::Message as _;
 use raft::{RawNode, Ready, StateRole, eraftpb as pb};
 

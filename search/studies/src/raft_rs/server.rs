@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use foreign::{Foreign, Opaque, Outputs};
+use everyorder::foreign::{Foreign, Opaque, Outputs};
 use framework::Address;
 use raft::{RawNode, SnapshotStatus, StateRole};
 use serde::{Deserialize, Serialize};
