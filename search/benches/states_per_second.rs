@@ -24,6 +24,9 @@ use search::{Budget, Disk, Query, Settings, State, Stats, Verdict};
 
 mod exhaust;
 mod peers;
+#[path = "../tests/common/raft.rs"]
+#[expect(dead_code, unreachable_pub, reason = "it is a module of a library")]
+mod raft_model;
 
 use peers::stateright_model;
 use peers::world::SharedNodes;
@@ -202,7 +205,7 @@ fn raft(
     compared: bool,
     targets: &'static [Target],
 ) -> Case {
-    use models::raft::{election_safety, log_matching, state_machine_safety, system};
+    use raft_model::{election_safety, log_matching, state_machine_safety, system};
     Case {
         workload,
         size: format!("3 servers, {commands} per client, term {max_term}, depth {depth}"),

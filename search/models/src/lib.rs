@@ -11,9 +11,6 @@
 //! | [`paxos`] | single-decree Paxos, right and wrong | 2 proposers, 3 acceptors, depth 11 | 443,829 | DSLabs |
 //! | [`register`] | a lab with a mistake, for tests of reports and viewers | 1 client | 4 | by hand |
 //! | [`two_phase_commit`] | two-phase commit | 7 resource managers | 296,448 | TLC, Stateright |
-// BEGIN INSTRUCTOR ONLY
-//! | [`raft`] | a key-value store on Raft | 3 servers, 1 client, 1 command, term 2, depth 14 | 9,705,490 | this crate alone |
-// END INSTRUCTOR ONLY
 //! | [`adversarial::delivery_log`] | a server that logs the order of messages | 3 senders of 3 | 9,510,278 | a formula |
 //! | [`adversarial::flood`] | a system in which only the server changes | 3 senders of 50 | 140,608 | a formula |
 //!
@@ -29,7 +26,7 @@
 //! assert_eq!(models::two_phase_commit::consistent().name(), "consistent");
 //! ```
 //!
-//! `tests/counts.rs` enumerates the systems without the engine, as plainly as possible.
+//! `search/tests/it/model_counts.rs` enumerates the systems without the engine, as plainly as possible.
 
 use framework::testing::System;
 use framework::{Address, Node};
@@ -38,9 +35,6 @@ pub mod adversarial;
 pub mod paxos;
 #[doc(hidden)]
 pub mod quorum;
-// BEGIN INSTRUCTOR ONLY
-pub mod raft;
-// END INSTRUCTOR ONLY
 pub mod register;
 pub mod timer_ring;
 pub mod two_phase_commit;

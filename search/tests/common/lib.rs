@@ -7,6 +7,7 @@ pub mod disk;
 pub mod faults;
 pub mod processes;
 pub mod queries;
+pub mod raft;
 pub mod results;
 pub mod sample;
 pub mod times;

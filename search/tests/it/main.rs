@@ -19,6 +19,7 @@ mod links;
 mod long_rounds;
 mod lookahead;
 mod memory;
+mod model_counts;
 mod monitors;
 mod on_disk;
 mod reduced;

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
-use models::{paxos, raft};
+use models::paxos;
 use search::{Budget, CancelToken, Disk, DiskError, Report, Results, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
 use search_tests::disk::{folder, with_interruptions};
 use search_tests::queries::{self, bfs, bfs_on_disk};
+use search_tests::raft;
 use serde::{Deserialize, Serialize};
 
 /// Searches with so little memory that all states rest in the file, and cancels the search now and then if `interrupted`.

@@ -42,7 +42,7 @@ fn on_paxos() {
 
 #[test]
 fn on_raft() {
-    use models::raft;
+    use search_tests::raft;
     let invariants =
         [raft::election_safety(), raft::log_matching(), raft::state_machine_safety(), results_ok()];
     assert_same_count("raft", &raft::system(3, 1, 1, 2), &invariants, Some(7));

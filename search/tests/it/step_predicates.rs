@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use framework::Address;
 use framework::testing::{Event, Outcome, Step, StepPredicate};
-use models::raft::{Server, system};
 use search::{Settings, State};
 use search_tests::queries::bfs;
+use search_tests::raft::{Server, system};
 
 fn whole(
     name: &str,

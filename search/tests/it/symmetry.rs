@@ -417,8 +417,8 @@ fn orbits_add_up_to_known_numbers_of_states() {
         assert_eq!(sum, all);
         assert!(states * factor < all, "{states} of {all}");
     }
-    let elections = models::raft::system(5, 0, 0, 2);
-    let settings = Settings::default().max_depth(6).invariant(models::raft::election_safety());
+    let elections = search_tests::raft::system(5, 0, 0, 2);
+    let settings = Settings::default().max_depth(6).invariant(search_tests::raft::election_safety());
     let all = bfs(&State::initial(&elections).unwrap(), &settings).stats.states;
     let (states, sum) = represented(&elections, &settings);
     assert_eq!(sum, all);

@@ -224,9 +224,7 @@ mod tests {
         assert!(growing(&[run(10, 0), run(20, 0), run(25, 0)]).is_empty());
         assert!(growing(&[run(30, 0), run(10, 0), run(40, 0)]).is_empty());
     }
-    // BEGIN INSTRUCTOR ONLY
 
-    // A handout may lack lab 1, and its lab 1 is a skeleton.
     #[test]
     fn runs_of_a_lab_end() {
         // The reference solution keeps only the last response of a client.
@@ -240,5 +238,4 @@ mod tests {
         };
         assert_eq!(found.len(), 1, "{found:?}");
     }
-    // END INSTRUCTOR ONLY
 }

@@ -137,7 +137,6 @@ fn verified(reply: &Reply) -> Result<(), String> {
             .map_err(|problem| format!("the process that runs the handlers answered nonsense: {problem}"))
     })
 }
-// BEGIN INSTRUCTOR ONLY
 
 /// Performs jobs in this process, at once: for tests.
 #[cfg(test)]
@@ -161,4 +160,3 @@ impl Engine for Inside {
         Running { done, cancel, progress: Arc::default(), begun: Instant::now() }
     }
 }
-// END INSTRUCTOR ONLY

@@ -14,17 +14,12 @@ mod engine;
 mod outcome;
 mod replay;
 mod splice;
-// BEGIN INSTRUCTOR ONLY
-// They run the solutions of labs.
 #[cfg(test)]
 mod tests;
-// END INSTRUCTOR ONLY
 pub(crate) mod tree;
 
-// BEGIN INSTRUCTOR ONLY
 #[cfg(test)]
 pub(crate) use engine::Inside;
-// END INSTRUCTOR ONLY
 pub(crate) use engine::{Engine, Performed, Running, Supervised};
 pub(crate) use outcome::{Outcome, shows_failure};
 pub(crate) use replay::{BRANCH_NOTE, RECORDED, compare, state_differences};

@@ -1,4 +1,3 @@
-// INSTRUCTOR ONLY
 //! Live sessions in words: the labs, a system with a mistake, code that has changed, and long walks.
 
 use std::collections::BTreeSet;

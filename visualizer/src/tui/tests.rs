@@ -427,7 +427,6 @@ fn ten_thousand_random_keys_break_nothing() {
         }
     }
 }
-// BEGIN INSTRUCTOR ONLY
 
 fn live(options: &str) -> App {
     let arguments = options.split_whitespace().map(str::to_owned).collect();
@@ -541,7 +540,6 @@ fn random_keys_break_nothing_live() {
         screen(&mut app, width, height);
     }
 }
-// END INSTRUCTOR ONLY
 
 #[test]
 fn the_steps_of_an_embedded_protocol_are_folded_until_a_key_shows_them() {

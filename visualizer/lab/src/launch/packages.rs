@@ -48,7 +48,6 @@ impl Packages {
         })
     }
 }
-// BEGIN INSTRUCTOR ONLY
 
 #[cfg(test)]
 mod tests {
@@ -69,4 +68,3 @@ mod tests {
         assert_eq!(packages.program("raft", "bench"), None);
     }
 }
-// END INSTRUCTOR ONLY

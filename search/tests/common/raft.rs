@@ -2,7 +2,7 @@
 //! A small key-value store replicated by Raft, for benchmarks. Its fields are `String`, `Vec`, `BTreeMap` and
 //! `BTreeSet`, as a student would write them.
 //!
-//! No other checker has counted it: the counts up to depth 8 are from the enumerator in `tests/counts.rs`, the deeper
+//! No other checker has counted it: the counts up to depth 8 are from the enumerator in `it/model_counts.rs`, the deeper
 //! ones from a similar one that remembers the effects of handlers. The space is finite because terms are bounded, but
 //! too large to exhaust: a search needs a depth limit.
 //!
@@ -17,7 +17,8 @@ use framework::testing::{Outcome, Predicate, System, Workload};
 use framework::{Address, Client, Context, Node};
 use serde::{Deserialize, Serialize};
 
-use crate::add;
+/// The reason why adding a node cannot fail.
+const ADDED: &str = "every node has its own address";
 
 /// `server1` to `serverN`, and `client1` to `clientM` with `commands_per_client` commands each.
 ///
@@ -40,12 +41,12 @@ pub fn system(servers: u16, clients: u16, commands_per_client: usize, max_term: 
     let addresses: Vec<Address> = (1..=servers).map(Address::server).collect();
     for address in &addresses {
         let peers = addresses.iter().copied().filter(|peer| peer != address).collect();
-        add(&mut system, *address, Server::new(peers, max_term));
+        system.add(*address, Server::new(peers, max_term)).expect(ADDED);
     }
     for address in (1..=clients).map(Address::client) {
         let client =
             StoreClient { servers: addresses.clone(), sequence: 0, command: String::new(), response: None };
-        system.add_client(address, client, workload(address, commands_per_client)).expect(crate::ADDED);
+        system.add_client(address, client, workload(address, commands_per_client)).expect(ADDED);
     }
     system
 }

@@ -9,7 +9,8 @@ use framework::testing::{
     AnyNode, Envelope, Event, Local, PendingTimer, Predicate, Source, Stimulus, System, View, predicate,
 };
 use framework::{Address, Durable};
-use models::{adversarial, paxos, raft, timer_ring, two_phase_commit};
+use models::{adversarial, paxos, timer_ring, two_phase_commit};
+use search_tests::raft;
 
 /// A whole state: every node with its timers, and every message that was ever sent.
 #[derive(Clone)]
