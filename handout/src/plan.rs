@@ -236,11 +236,11 @@ mod tests {
             "tests/clientserver.rs",
             "tests/synod.rs",
             "tests/paxos/runs.rs",
-            "tests/support/src/lib.rs",
-            "tests/support/tests/self.rs",
-            "tests/support/fixture/main.rs",
-            "tests/raftkit/src/lib.rs",
-            "tests/designs/src/lib.rs",
+            "tests/testkit/src/lib.rs",
+            "tests/testkit/tests/self.rs",
+            "tests/testkit/fixture/main.rs",
+            "tests/kits/raftkit/src/lib.rs",
+            "tests/project/designs/src/lib.rs",
             "handout/src/plan.rs",
             "handout/format/src/lib.rs",
             "handout/bugs/raft/a.patch",
@@ -286,11 +286,11 @@ mod tests {
         tests/clientserver.rs                   → tests/clientserver.rs
         tests/synod.rs                          out: the lab was not selected
         tests/paxos/runs.rs                     out: the lab was not selected
-        tests/support/src/lib.rs                → tests/support/src/lib.rs
-        tests/support/tests/self.rs             out: only suites and their harness are handed out
-        tests/support/fixture/main.rs           out: its manifest says that it stays
-        tests/raftkit/src/lib.rs                → tests/raftkit/src/lib.rs
-        tests/designs/src/lib.rs                out: only suites and their harness are handed out
+        tests/testkit/src/lib.rs                → tests/testkit/src/lib.rs
+        tests/testkit/tests/self.rs             out: only suites and their harness are handed out
+        tests/testkit/fixture/main.rs           out: its manifest says that it stays
+        tests/kits/raftkit/src/lib.rs                → tests/kits/raftkit/src/lib.rs
+        tests/project/designs/src/lib.rs                out: only suites and their harness are handed out
         handout/src/plan.rs                     out: not part of a handout
         handout/format/src/lib.rs               → handout/format/src/lib.rs
         handout/bugs/raft/a.patch               out: not part of a handout
@@ -315,12 +315,17 @@ mod tests {
                     "tests/part2.rs",
                     "tests/part3/searches.rs",
                     "tests/clientserver.rs",
-                    "tests/storekit/src/lib.rs",
+                    "tests/kits/storekit/src/lib.rs",
                 ],
             ),
             (
                 "paxos",
-                &["tests/synod.rs", "tests/members.rs", "tests/paxos/runs.rs", "tests/paxoskit/src/lib.rs"],
+                &[
+                    "tests/synod.rs",
+                    "tests/members.rs",
+                    "tests/paxos/runs.rs",
+                    "tests/kits/paxoskit/src/lib.rs",
+                ],
             ),
         ] {
             let own = plan(&source, &[lab], None);

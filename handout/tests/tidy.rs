@@ -108,7 +108,7 @@ fn a_lab_with_a_renamed_property_maps_its_former_name() {
 fn the_labs_and_their_pages_use_no_former_name() {
     let of_course = |path: &PathBuf| {
         ["labs", "tests"].iter().any(|it| path.starts_with(root().join(it)))
-            && !path.starts_with(root().join("tests/compat"))
+            && !path.starts_with(root().join("tests/project/stored"))
     };
     for (path, text) in all(".md").iter().chain(&all(".rs")).filter(|(path, _)| of_course(path)) {
         for (name, _) in renamed::STAGES.iter().chain(renamed::PROPERTIES) {

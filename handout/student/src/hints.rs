@@ -313,7 +313,7 @@ mod tests {
     /// In a handout some pages are left out.
     #[test]
     fn symptoms_name_tests_that_their_page_lists() {
-        let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../labs/raft/docs");
+        let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../labs/raft/docs");
         for part in 1..=8 {
             let Ok(page) = host::read_lossy(labs.join(format!("part{part}.md"))) else { continue };
             let all = symptoms(&page);

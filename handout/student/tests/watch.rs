@@ -65,7 +65,7 @@ impl Watching {
             .env("CARGO", here.join("cargo"))
             .env(
                 "TRACE",
-                Path::new(env!("CARGO_MANIFEST_DIR")).join("../framework/tracefile/src/file/v1.json"),
+                Path::new(env!("CARGO_MANIFEST_DIR")).join("../../framework/tracefile/src/file/v1.json"),
             )
             .env("SLEEP", sleep)
             .stdin(Stdio::piped())

@@ -276,8 +276,8 @@ mod tests {
         for (path, expected) in [
             ("tests/part3/figure8.rs", "part3"),
             ("tests/part2.rs", "part2"),
-            ("tests/raftkit/src/lib.rs", "part2 part3"),
-            ("tests/support/src/lib.rs", "clientserver part2 part3"),
+            ("tests/kits/raftkit/src/lib.rs", "part2 part3"),
+            ("tests/testkit/src/lib.rs", "clientserver part2 part3"),
             ("search/src/lib.rs", "clientserver part2 part3"),
             ("labs/raft/src/client.rs", "clientserver part2 part3"),
             ("visualizer/trace/src/explainer/mod.rs", "clientserver part2 part3"),

@@ -1,5 +1,5 @@
 // INSTRUCTOR ONLY
-//! The reference with Paxos in the place of Raft: the same files of this lab, compiled again by `tests/onpaxos`.
+//! The reference with Paxos in the place of Raft: the same files of this lab, compiled again by `tests/project/onpaxos`.
 
 use framework::testing::ContextOf;
 use framework::{Address, Durable, Node};
