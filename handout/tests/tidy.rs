@@ -458,8 +458,7 @@ fn imports_make_no_large_cycles() {
 }
 
 /// The modules of the engine, from the top down, as `docs/engine.md` lists them.
-const ENGINE_LAYERS: [&[&str]; 6] = [
-    &["query"],
+const ENGINE_LAYERS: [&[&str]; 5] = [
     &["analysis"],
     &["strategy"],
     &["counterexample"],
@@ -469,12 +468,12 @@ const ENGINE_LAYERS: [&[&str]; 6] = [
 
 #[test]
 fn imports_of_the_engine_point_downwards() {
-    let sources = root().join("search/src");
+    let sources = root().join("search/engine/src");
     let mut found = Vec::new();
     files(&sources, ".rs", &mut found);
     let layer_of = |module: &str| ENGINE_LAYERS.iter().position(|layer| layer.contains(&module));
     let mut upward = BTreeSet::new();
-    for file in found.iter().filter(|file| !file.ends_with("lib.rs")) {
+    for file in found.iter().filter(|file| !file.ends_with("lib.rs") && !file.ends_with("build.rs")) {
         let name = file.strip_prefix(&sources).unwrap().with_extension("");
         let words = name.iter().map(|word| word.to_string_lossy().into_owned());
         let own: Vec<String> = words.filter(|word| word != "mod").collect();

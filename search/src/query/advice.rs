@@ -8,8 +8,8 @@ use super::omission::Omission;
 use super::refusal::Feature;
 use super::report::Report;
 use super::{Query, Strategy};
-use crate::results::{Budget, Verdict};
-use crate::storage::disk::Disk;
+use engine::results::{Budget, Verdict};
+use engine::storage::disk::Disk;
 
 pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
     let Verdict::BudgetSpent(budget @ (Budget::States | Budget::Time | Budget::Memory)) =

@@ -16,7 +16,7 @@ use framework::sorted::SortedMap;
 
 use super::report::Report;
 use super::{Query, Strategy};
-use crate::results::{Budget, Verdict};
+use engine::results::{Budget, Verdict};
 
 /// The steps of a system's first search.
 pub(super) const FIRST_STEPS: u64 = 2_000;

@@ -3,10 +3,10 @@
 use framework::Address;
 use framework::testing::{Action, Delivery, guard};
 
-use crate::counterexample::replay::replay;
-use crate::model::state::State;
-use crate::results::{Results, Verdict};
-use crate::strategy::engine::actions::{self, ActionUse, is_cut_at};
+use engine::counterexample::replay::replay;
+use engine::model::state::State;
+use engine::results::{Results, Verdict};
+use engine::strategy::engine::actions::{self, ActionUse, is_cut_at};
 
 fn value(action: &Action) -> String {
     guard::catch(|| format!("`{:?}`", action.value())).unwrap_or_else(|_| "an action".to_owned())

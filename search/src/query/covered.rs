@@ -2,9 +2,9 @@
 
 use tracefile::numbers::counted;
 
-use crate::results::{Budget, Results, Verdict};
-use crate::strategy::exhaustive::weaker::Weakening;
-use crate::strategy::exhaustive::{Reduction, Remarks};
+use engine::results::{Budget, Results, Verdict};
+use engine::strategy::exhaustive::weaker::Weakening;
+use engine::strategy::exhaustive::{Reduction, Remarks};
 
 /// The coverage of one search for violations.
 #[derive(Clone, Debug)]

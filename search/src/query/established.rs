@@ -14,10 +14,10 @@ use super::run::Run;
 use super::search::Search;
 use super::vacuity::{self, Usage};
 use super::{Query, budgets, goals};
-use crate::results::{Results, Verdict};
-use crate::settings::Settings;
-use crate::strategy::engine::VACUITY_STATES;
-use crate::strategy::exhaustive::Reduction;
+use engine::results::{Results, Verdict};
+use engine::settings::Settings;
+use engine::strategy::engine::VACUITY_STATES;
+use engine::strategy::exhaustive::Reduction;
 
 /// The facts about a search that need its start states.
 pub(super) struct Seen {

@@ -9,7 +9,7 @@ use super::omission::Omission;
 use super::refusal::QueryError;
 use super::report::Report;
 use super::start::Start;
-use crate::storage::disk::Disk;
+use engine::storage::disk::Disk;
 
 /// The crash that a query [tries by itself](Query::implied_crash).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,12 +12,12 @@ use super::refusal::QueryError;
 use super::run::Run;
 use super::vacuity::{self, Usage};
 use super::witness::Witness;
-use crate::counterexample::replay::replay;
-use crate::model::state::State;
-use crate::results::{Budget, Results, Verdict};
-use crate::settings::Settings;
-use crate::strategy::exhaustive::Reduction;
-use crate::strategy::work::Pause;
+use engine::counterexample::replay::replay;
+use engine::model::state::State;
+use engine::results::{Budget, Results, Verdict};
+use engine::settings::Settings;
+use engine::strategy::exhaustive::Reduction;
+use engine::strategy::work::Pause;
 
 impl Query {
     /// Returns the goals for which the search for violations looks among its states.

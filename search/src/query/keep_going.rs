@@ -1,9 +1,9 @@
 //! Continues after a failure: says what later searches ignore, so that they find a new one.
 
 use super::Query;
-use crate::model::ignored::Ignored;
-use crate::results::Verdict;
-use crate::settings::Settings;
+use engine::model::ignored::Ignored;
+use engine::results::Verdict;
+use engine::settings::Settings;
 
 impl Query {
     /// Makes the query ignore a failure that another has reported. Returns whether it did not already.

@@ -11,11 +11,11 @@ use super::run::Run;
 use super::start::Start;
 use super::vacuity::{self, Usage};
 use super::{Liveness, Query, Strategy, budgets};
-use crate::analysis::liveness::trap::FinishAnswer;
-use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
-use crate::results::{Results, Verdict};
-use crate::storage::space::pile::Piled;
-use crate::strategy::engine::TABLES_MIN;
+use engine::analysis::liveness::trap::FinishAnswer;
+use engine::analysis::liveness::{self, Answer, Answered, Answers, Questions};
+use engine::results::{Results, Verdict};
+use engine::storage::space::pile::Piled;
+use engine::strategy::engine::TABLES_MIN;
 
 impl Query {
     /// Checks liveness after the searches of `report`, at each pace of the clients that they have checked.

@@ -37,13 +37,13 @@ use framework::testing::{Guidance, Predicate, Scenario, Tracker};
 
 use self::auto::TurnOptions;
 use self::faults::ImpliedCrash;
-use crate::analysis::liveness::Liveness;
-use crate::analysis::profile::{self, Profile};
-use crate::model::ignored::Ignored;
-use crate::model::state::State;
-use crate::settings::Settings;
-use crate::storage::disk::Disk;
-use crate::storage::peers::Peers;
+use engine::analysis::liveness::Liveness;
+use engine::analysis::profile::{self, Profile};
+use engine::model::ignored::Ignored;
+use engine::model::state::State;
+use engine::settings::Settings;
+use engine::storage::disk::Disk;
+use engine::storage::peers::Peers;
 
 /// The budget of a query without another limit, in states. Walks count every step.
 const DEFAULT_STATES: u64 = 3_000_000;

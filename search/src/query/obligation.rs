@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::results::{Budget, Results, Verdict};
+use engine::results::{Budget, Results, Verdict};
 
 /// The outcome of a whole query. Where several apply, it is the first in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

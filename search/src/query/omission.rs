@@ -8,12 +8,12 @@ use framework::testing::{Delivery, Links, Local};
 use tracefile::numbers::counted;
 
 use super::{Query, budgets};
-use crate::model::observe;
-use crate::model::state::State;
-use crate::results::{Coverage, Results};
-use crate::settings::Settings;
-use crate::strategy::engine::actions::ActionUse;
-use crate::strategy::exhaustive::Remarks;
+use engine::model::observe;
+use engine::model::state::State;
+use engine::results::{Coverage, Results};
+use engine::settings::Settings;
+use engine::strategy::engine::actions::ActionUse;
+use engine::strategy::exhaustive::Remarks;
 
 /// Something about which a pass says nothing.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,14 +15,14 @@ use super::omission::Omission;
 use super::refusal::Feature;
 use super::witness::Witness;
 use super::{Query, Strategy, advice};
-use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
-use crate::counterexample::record::{blame, record_with_goals};
-use crate::model::state::State;
-use crate::results::missed::Missed;
-use crate::results::{Budget, Results, Trace, Verdict};
-use crate::storage::peers::Share;
-use crate::strategy::exhaustive::{Reduction, Remarks};
-use crate::strategy::guided::Reach;
+use engine::analysis::liveness::trap::{CanFinish, FinishAnswer};
+use engine::counterexample::record::{blame, record_with_goals};
+use engine::model::state::State;
+use engine::results::missed::Missed;
+use engine::results::{Budget, Results, Trace, Verdict};
+use engine::storage::peers::Share;
+use engine::strategy::exhaustive::{Reduction, Remarks};
+use engine::strategy::guided::Reach;
 
 /// The answer to a [`Query`]. It displays as a few lines, without the events of a counterexample.
 #[derive(Clone, Debug)]

@@ -6,10 +6,10 @@ use super::refusal::QueryError;
 use super::report::Report;
 use super::start::Start;
 use super::{Query, Strategy};
-use crate::results::{Budget, Results, Verdict};
-use crate::settings::Settings;
-use crate::strategy::engine::memory::Scope;
-use crate::strategy::work::Pause;
+use engine::results::{Budget, Results, Verdict};
+use engine::settings::Settings;
+use engine::strategy::engine::memory::Scope;
+use engine::strategy::work::Pause;
 
 impl Query {
     /// Answers the query.

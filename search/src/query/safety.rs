@@ -9,11 +9,11 @@ use super::refusal::QueryError;
 use super::report::Details;
 use super::run::Run;
 use super::witness::witnesses;
-use crate::model::ignored::Ignored;
-use crate::results::{Results, Verdict};
-use crate::settings::Settings;
-use crate::strategy::engine::overtime;
-use crate::strategy::work::Pause;
+use engine::model::ignored::Ignored;
+use engine::results::{Results, Verdict};
+use engine::settings::Settings;
+use engine::strategy::engine::overtime;
+use engine::strategy::work::Pause;
 
 /// A search that found nothing, or nothing further, as later ones need it.
 pub(super) struct Safety {

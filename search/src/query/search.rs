@@ -8,19 +8,19 @@ use super::report::{Details, Dropped};
 use super::run::Run;
 use super::start::{Prepared, Review};
 use super::{Query, Strategy, budgets};
-use crate::config::{Capacity, Config, Overflow};
-use crate::counterexample::record::system_of;
-use crate::model::state::State;
-use crate::model::unserialized::Unserialized;
-use crate::results::{Results, Verdict};
-use crate::settings::Settings;
-use crate::storage::disk::Disk;
-use crate::storage::peers::Peers;
-use crate::strategy::exhaustive::weaker::{Weakening, Weaker};
-use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
-use crate::strategy::guided::{self, Guided};
-use crate::strategy::work::Pause;
-use crate::strategy::{checkpoint, dfs};
+use engine::config::{Capacity, Config, Overflow};
+use engine::counterexample::record::system_of;
+use engine::model::state::State;
+use engine::model::unserialized::Unserialized;
+use engine::results::{Results, Verdict};
+use engine::settings::Settings;
+use engine::storage::disk::Disk;
+use engine::storage::peers::Peers;
+use engine::strategy::exhaustive::weaker::{Weakening, Weaker};
+use engine::strategy::exhaustive::{Exhaustive, Remarks, Searched};
+use engine::strategy::guided::{self, Guided};
+use engine::strategy::work::Pause;
+use engine::strategy::{checkpoint, dfs};
 
 /// A search between [`Run::begin`] and [`Run::end`].
 pub(super) struct Search<'a> {

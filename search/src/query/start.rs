@@ -2,10 +2,9 @@
 
 use framework::testing::System;
 
-use crate::model::state::{State, StepError};
-use crate::results::{Coverage, Results, Stats, Verdict};
-use crate::settings::Settings;
-use crate::storage::space::FaultKind;
+use engine::model::state::State;
+use engine::results::{Results, Verdict};
+use engine::settings::Settings;
 
 /// The start of a [`Query`](crate::Query): a system, a state, or several states of one system.
 pub trait Start {
@@ -54,29 +53,5 @@ impl Start for System {
             Ok(start) => Ok(vec![start].into()),
             Err(error) => Err(Box::new(Verdict::from(error).into())),
         }
-    }
-}
-
-impl From<StepError> for Verdict {
-    /// Returns the verdict on a handler that is at fault, or on nodes that could not be started.
-    fn from(error: StepError) -> Self {
-        match error {
-            StepError::Panicked(fault) => FaultKind::Panicked.verdict(fault),
-            StepError::Hung(fault) => Self::HandlerHung(fault),
-            StepError::Died(fault) => Self::HandlerDied(fault),
-            StepError::NotSerializable(fault) | StepError::Nondeterministic(fault) => {
-                Self::Nondeterministic(fault)
-            }
-            // `init` cannot fail in another way.
-            other => Self::PredicatePanicked { predicate: "init".to_owned(), panic: other.to_string() },
-        }
-    }
-}
-
-impl From<Verdict> for Results {
-    /// Returns the results of a search that visited no state.
-    fn from(verdict: Verdict) -> Self {
-        let (stats, coverage) = (Stats::default(), Coverage::default());
-        Self { verdict, trace: None, goal_states: Vec::new(), missed: None, stats, coverage }
     }
 }

@@ -3,14 +3,14 @@
 use std::fmt;
 
 use framework::testing::Links;
-use tracefile::numbers::{counted, grouped, rough, seconds};
+use tracefile::numbers::{counted, grouped};
 use tracefile::one_line;
 
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::report::Report;
-use crate::analysis::liveness::trap::FinishAnswer;
-use crate::results::{Stats, Verdict};
+use engine::analysis::liveness::trap::FinishAnswer;
+use engine::results::Verdict;
 
 /// The most events that are listed on the way into a trap.
 const EVENTS_MAX: usize = 15;
@@ -213,27 +213,6 @@ fn listed(obligations: &[&Obligation]) -> String {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}\n{}", self.headline(), self.facts().join("\n"))
-    }
-}
-
-impl fmt::Display for Stats {
-    /// Writes `81 states, depth 12, 324 steps, 20 handler calls, 0.01 s (8100 states/s), 37 bytes/state`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}, depth {}", counted(self.states, "state"), grouped(self.depth.into()))?;
-        if self.probes > 0 {
-            write!(f, ", {}", counted(self.probes, "random walk"))?;
-        }
-        let (steps, calls) = (counted(self.generated, "step"), counted(self.handler_calls, "handler call"));
-        write!(f, ", {steps}, {calls}, {}", seconds(self.elapsed))?;
-        // The rate of a very short search is meaningless.
-        if self.elapsed.as_millis() >= 10 {
-            write!(f, " ({} states/s)", rough(self.states_per_second()))?;
-        }
-        // Walks keep no states.
-        if self.states >= 1000 && self.probes == 0 {
-            write!(f, ", {:.0} bytes/state", self.bytes_per_state())?;
-        }
-        Ok(())
     }
 }
 

@@ -12,10 +12,10 @@ use super::ledger::OWN;
 use super::omission::Omission;
 use super::report::Report;
 use super::witness::Witness;
-use crate::model::state::State;
-use crate::results::{Coverage, Results, Stats, Verdict};
-use crate::strategy::exhaustive::{Reduction, Remarks};
-use crate::strategy::guided::Reach;
+use engine::model::state::State;
+use engine::results::{Coverage, Results, Stats, Verdict};
+use engine::strategy::exhaustive::{Reduction, Remarks};
+use engine::strategy::guided::Reach;
 
 /// The searches so far.
 #[derive(Default)]

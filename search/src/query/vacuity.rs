@@ -9,9 +9,9 @@ use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, View, 
 
 use super::ledger::NO_DEADLOCK;
 use super::{Liveness, Query};
-use crate::model::state::State;
-use crate::model::state::all_up::AllUp;
-use crate::settings::Settings;
+use engine::model::state::State;
+use engine::model::state::all_up::AllUp;
+use engine::settings::Settings;
 
 /// A search's evidence on whether a property applies to anything, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

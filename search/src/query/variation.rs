@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use framework::testing::{Bound, Lab, LabOptions, guard};
 
-use crate::strategy::walk::random::Random;
+use engine::strategy::walk::random::Random;
 
 /// An option that a lab has drawn.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,9 +5,9 @@ use framework::sorted::SortedSet;
 use super::ledger::NO_DEADLOCK;
 use super::omission::Omission;
 use super::{Query, vacuity};
-use crate::config::Config;
-use crate::model::deadlock::PartialEnd;
-use crate::model::state::State;
+use engine::config::Config;
+use engine::model::deadlock::PartialEnd;
+use engine::model::state::State;
 
 /// The warnings of some searches.
 #[derive(Clone, Debug, Default)]

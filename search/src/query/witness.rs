@@ -3,8 +3,8 @@
 use framework::testing::Predicate;
 
 use super::vacuity::{self, Usage};
-use crate::model::state::State;
-use crate::strategy::exhaustive::Remarks;
+use engine::model::state::State;
+use engine::strategy::exhaustive::Remarks;
 
 /// A state that satisfies a goal, among those of the search for violations.
 #[derive(Clone, Copy, Debug)]

@@ -188,7 +188,6 @@ fn traps_are_counted_as_by_the_enumerator() {
                 assert!(probe.sampled > 0 && probe.reached + probe.at_rest <= probe.sampled, "{probe:?}");
                 tally.count("undecided");
             }
-            other => panic!("{other:?}"),
         }
     });
     tally.require(is_sample, &["always", "trap", "trap within a limit", "undecided"]);

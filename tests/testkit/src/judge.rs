@@ -74,9 +74,5 @@ pub(crate) fn possible_stage(
             Verdict::BudgetSpent(_) | Verdict::Canceled => inconclusive(stage, &found.search),
             _ => failing(stage, &found.search, None),
         }),
-        other => {
-            let reason = format!("an answer unknown to this version: {other:?}");
-            Some(Failure::new(Judgement::Inconclusive, VerdictKind::NotDecided, reason))
-        }
     }
 }

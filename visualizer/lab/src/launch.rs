@@ -22,7 +22,7 @@ const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
 const RELEASE: &[&str] = &["--release"];
 
 /// The usual profile with an unoptimized engine, which compiles in a quarter of the time.
-const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.search.opt-level=0"];
+const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.engine.opt-level=0"];
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";

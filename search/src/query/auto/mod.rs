@@ -23,7 +23,7 @@ use super::report::Report;
 use super::run::Run;
 use super::start::Start;
 use super::{Query, Strategy};
-use crate::results::{Budget, Verdict};
+use engine::results::{Budget, Verdict};
 
 /// The options that `auto` adds to a query when it runs it as one of its searches.
 #[derive(Clone, Debug, Default)]

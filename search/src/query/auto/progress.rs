@@ -10,7 +10,7 @@ use crate::query::obligation::{ObligationKind as Kind, Status};
 use crate::query::omission::Omission;
 use crate::query::report::Report;
 use crate::query::totals::Totals;
-use crate::results::{Budget, Results, Verdict};
+use engine::results::{Budget, Results, Verdict};
 
 #[derive(Default)]
 pub(super) struct Progress {

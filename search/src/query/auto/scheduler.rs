@@ -1,7 +1,7 @@
 //! Chooses each search of `auto`, and keeps the accounts of their time and their budget.
 //!
 //! Short searches that may find a failure at once come first. The others share the time: the one that has done the least
-//! [work](crate::strategy::work) goes next. Work is counted and not timed, so the order is the same on every machine.
+//! [work](engine::strategy::work) goes next. Work is counted and not timed, so the order is the same on every machine.
 //!
 //! The exhaustive search pauses after each round, until the others have caught up with it. Its [alternatives](Alternative) run in those
 //! pauses too. Either can be a thousand times as fast or hopeless, so its share of the time follows its promise.
@@ -16,7 +16,7 @@ use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use crate::query::totals::Totals;
 use crate::query::{Query, Strategy};
-use crate::strategy::work::{Alternative, Method, Work};
+use engine::strategy::work::{Alternative, Method, Work};
 
 /// The steps of a system's walks for each state of its shallow searches.
 const STEPS_PER_STATE: u64 = 16;

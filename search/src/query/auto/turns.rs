@@ -14,11 +14,11 @@ use crate::query::refusal::QueryError;
 use crate::query::report::Report;
 use crate::query::start::Start;
 use crate::query::{Query, Strategy};
-use crate::results::{Budget, Verdict};
-use crate::strategy::engine::memory::MEASURED_MIN;
-use crate::strategy::engine::{default_threads, overtime};
-use crate::strategy::guided;
-use crate::strategy::work::Paused;
+use engine::results::{Budget, Verdict};
+use engine::strategy::engine::memory::MEASURED_MIN;
+use engine::strategy::engine::{default_threads, overtime};
+use engine::strategy::guided;
+use engine::strategy::work::Paused;
 
 /// The reason why no further turn is taken, although the scheduler may have one.
 pub(super) enum End<E> {

@@ -11,8 +11,8 @@ use crate::query::Query;
 use crate::query::allocation::{FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
 use crate::query::report::Report;
-use crate::strategy::guided;
-use crate::strategy::work::{MONITORED_STEP, RELIABLE_WALK_STEP, Work};
+use engine::strategy::guided;
+use engine::strategy::work::{MONITORED_STEP, RELIABLE_WALK_STEP, Work};
 
 /// The work after which walks yield to a proof. Most bugs that they can find show sooner, and most checks are of correct code.
 const PATIENCE: Work = 8_000_000;
