@@ -1,6 +1,6 @@
 //! The time that checks of long histories take: 10,000 operations of many clients, linearizable and not.
 //!
-//! `cargo bench -p framework` prints a table; `-- --quick` takes histories of 1,000 operations. Verdicts are asserted,
+//! `cargo bench -p everyorder-framework` prints a table; `-- --quick` takes histories of 1,000 operations. Verdicts are asserted,
 //! times are not.
 #![expect(clippy::print_stdout, reason = "a benchmark prints")]
 #![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]

@@ -49,6 +49,7 @@ impl Address {
     /// # Panics
     ///
     /// Panics unless the label is 1 to 14 ASCII letters, `-` or `_`.
+    #[track_caller]
     pub const fn numbered(label: &str, number: u16) -> Self {
         Self { label: label_bytes(label), number: Some(number) }
     }
@@ -58,6 +59,7 @@ impl Address {
     /// # Panics
     ///
     /// Panics unless the label is 1 to 14 ASCII letters, `-` or `_`.
+    #[track_caller]
     pub const fn named(label: &str) -> Self {
         Self { label: label_bytes(label), number: None }
     }
@@ -113,13 +115,17 @@ const fn is_label_byte(byte: u8) -> bool {
     byte.is_ascii_alphabetic() || byte == b'-' || byte == b'_'
 }
 
+#[track_caller]
 const fn label_bytes(label: &str) -> [u8; LABEL_MAX] {
     let bytes = label.as_bytes();
     assert!(!bytes.is_empty() && bytes.len() <= LABEL_MAX, "an address label has 1 to 14 characters");
     let mut out = [0; LABEL_MAX];
     let mut i = 0;
     while i < bytes.len() {
-        assert!(is_label_byte(bytes[i]), "an address label is made of ASCII letters, `-` and `_`");
+        assert!(
+            is_label_byte(bytes[i]),
+            "an address label is made of ASCII letters, `-` and `_`; give a number with `Address::numbered`"
+        );
         out[i] = bytes[i];
         i += 1;
     }

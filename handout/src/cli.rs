@@ -5,13 +5,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use cargo_metadata::semver::Version;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use format::{Parts, Selection};
 
 use crate::bugs;
 use crate::check;
-use crate::checker;
 use crate::console::{count, note, say};
 use crate::generate::{self, Target};
 use crate::grade;
@@ -42,7 +40,6 @@ enum Command {
     Replay(grade::Replay),
     Gradescope(Gradescope),
     NewLab(NewLab),
-    Checker(Checker),
     /// Runs a program in a sandbox; `grade` starts it
     #[command(hide = true)]
     Jail {
@@ -221,25 +218,6 @@ struct NewLab {
     source: Option<PathBuf>,
 }
 
-/// Write the public checker: the library `everyorder` as a workspace without the course
-///
-/// It is searched for solutions first. Nothing is published; see "The public checker" in docs/handouts.md.
-#[derive(Debug, Args)]
-struct Checker {
-    /// The repository [default: the one this program was built in]
-    #[arg(long, value_name = "DIR")]
-    source: Option<PathBuf>,
-    /// The folder to write; an older checker there is replaced [default: target/checker in the repository]
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
-    /// The version of the crates [default: from handout/VERSION, where 2026.7 gives 2026.7.0]
-    #[arg(long, value_name = "VERSION")]
-    crate_version: Option<Version>,
-    /// The private registry to publish in, by its name in cargo's configuration
-    #[arg(long, value_name = "NAME")]
-    registry: Option<String>,
-}
-
 /// Pack an autograder for Gradescope
 ///
 /// The .zip holds a clean handout and this tool, no solutions. Each submission is graded as `grade` does it.
@@ -317,11 +295,6 @@ pub(crate) fn main() -> ExitCode {
         Command::Grade(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::NewLab(command) => new_lab::run(&source(command.source.as_ref()), &command.name),
-        Command::Checker(command) => {
-            let source = source(command.source.as_ref());
-            let out = command.out.unwrap_or_else(|| source.join("target/checker"));
-            checker::run(&source, &out, command.crate_version, command.registry.as_deref())
-        }
         Command::Gradescope(command) => gradescope::run(&gradescope::Options {
             source: source(command.source.as_ref()),
             handout: command.handout,

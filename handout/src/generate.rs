@@ -1,6 +1,6 @@
 //! Makes a handout: the files of the repository that are for students, first in memory and then on disk.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -179,7 +179,7 @@ pub(crate) fn for_students(root: &Path, selection: &Selection) -> Result<NewHand
 impl NewHandout {
     /// Returns everything in it that students must not get, in words. `root` is the path of its repository.
     pub(crate) fn leaks(&self, root: &Path) -> Vec<String> {
-        let mut found = leaks::find(&self.tree, &self.source, &BTreeSet::new(), &root.to_string_lossy());
+        let mut found = leaks::find(&self.tree, &self.source, &root.to_string_lossy());
 
         let mut unselected = self.source.clone();
         unselected
@@ -326,6 +326,8 @@ pub(crate) fn vendor(out: &Path) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::fixture;
     use crate::labs::Labs;
@@ -432,14 +434,17 @@ mod tests {
         let mut words = workflow.split_whitespace();
         let mut left_out = BTreeSet::new();
         while words.any(|word| word == "--exclude") {
-            left_out.extend(words.next());
+            left_out.extend(words.next().map(|word| word.trim_matches('\'')));
         }
         let mut libraries = BTreeSet::new();
         for folder in manifest::packages(&handout).unwrap() {
             let text = handout.text(&format!("{folder}/Cargo.toml")).unwrap();
             let name = text.split("name = \"").nth(1).and_then(|rest| rest.split('"').next()).unwrap();
             if !folder.starts_with("labs/") || folder.starts_with("labs/etcd") {
-                libraries.insert(name);
+                let patterns = ["everyorder-*", "etcd*"];
+                let pattern =
+                    patterns.into_iter().find(|pattern| name.starts_with(pattern.trim_end_matches('*')));
+                libraries.insert(pattern.unwrap_or(name));
             }
         }
         assert_eq!(left_out, libraries);

@@ -11,7 +11,6 @@
 //! | the markers of solutions | `markers.rs` |
 //! | the choice of files for students | `plan.rs`, from what `labs.rs` reads in the manifests, and `manifest.rs` for manifests that name only these |
 //! | leaving out the tools' own tests | `unit_tests.rs` |
-//! | the public checker | `src/checker/`; its own pages are in `checker/` |
 //! | `HANDOUT.json`, results, updates | the crate `format`; `description.rs` describes a new handout |
 //! | files for students besides the sources | `template/` |
 //! | the tests that pass without any work | `passes-on-skeleton.txt` |
@@ -30,7 +29,6 @@ mod archive;
 mod bugs;
 mod cargo;
 mod check;
-mod checker;
 mod cli;
 mod console;
 mod description;

@@ -1,6 +1,8 @@
 //! Rules of the repository that no lint knows.
 #![cfg(test)]
 
+#[path = "tidy/layout.rs"]
+mod layout;
 #[path = "tidy/requirements.rs"]
 mod requirements;
 
@@ -46,7 +48,7 @@ fn every_file_begins_with_its_responsibility() {
 }
 
 #[test]
-fn in_the_students_tools_only_portable_knows_the_operating_system() {
+fn in_the_students_tools_only_host_knows_the_operating_system() {
     let only_for_unix = [
         "search/allocator",
         "search/dataflow",
@@ -60,7 +62,7 @@ fn in_the_students_tools_only_portable_knows_the_operating_system() {
         let is_product =
             path.iter().any(|part| part == "src" || part == "course") && !path.ends_with("tests.rs");
         let is_exempt =
-            path.starts_with("framework/host") || only_for_unix.iter().any(|it| path.starts_with(it));
+            path.starts_with("framework/host/src/os") || only_for_unix.iter().any(|it| path.starts_with(it));
         if !is_product || is_exempt {
             continue;
         }
@@ -187,15 +189,6 @@ fn included(source: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 #[test]
-fn the_engine_depends_on_the_trace_format_and_not_on_its_text() {
-    for folder in ["search", "framework/host/src/supervisor", "framework/tracefile"] {
-        let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap();
-        let dependencies = manifest.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
-        assert!(dependencies.lines().all(|line| line.split(['.', ' ']).next() != Some("trace")), "{folder}");
-    }
-}
-
-#[test]
 fn packages_with_sources_outside_their_folder_depend_on_relocation() {
     let packages = packages();
     let folder = |package: &Package| package.manifest_path.parent().unwrap().canonicalize().unwrap();
@@ -225,9 +218,11 @@ fn packages_with_sources_outside_their_folder_depend_on_relocation() {
 }
 
 #[test]
-fn a_copy_compiles_the_commands_again_but_not_the_engine() {
+fn a_copy_compiles_the_labs_again_but_not_the_engine() {
     let packages = packages();
-    for (name, follows) in [("shell", true), ("handout", true), ("search", false), ("testkit", false)] {
+    for (name, follows) in
+        [("raft", true), ("handout", true), ("everyorder-search", false), ("testkit", false)]
+    {
         assert_eq!(follows_copies(&packages, name, false), follows, "{name}");
     }
 }

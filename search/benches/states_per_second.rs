@@ -1,6 +1,6 @@
 //! Compares states per second: the search on one and two threads, and Stateright, over the same nodes.
 //!
-//! `cargo bench -p search` prints a report in Markdown and writes nothing else; `-- raft paxos` runs the workloads whose
+//! `cargo bench -p everyorder-search` prints a report in Markdown and writes nothing else; `-- raft paxos` runs the workloads whose
 //! name contains one of the words; `-- --quick` runs small sizes in less than a minute; `-- --disk FOLDER` visits a billion
 //! states, with some 10 GB in that folder. All engines must count the same states. Invariants and all checks of the search are
 //! on, as they always are. The report begins with the time to exhaust the lab's Raft; `-- --exhaust` measures only that.

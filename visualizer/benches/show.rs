@@ -1,4 +1,4 @@
-//! Measures the time to open, draw and export a trace of 1,000 steps: `cargo bench -p visualizer`.
+//! Measures the time to open, draw and export a trace of 1,000 steps: `cargo bench -p everyorder-visualizer`.
 //!
 //! A person notices delays of more than 0.3 s before the first screen, and of more than 16 ms for each later one.
 

@@ -1,7 +1,7 @@
 //! The costs of running nodes as processes: the longest pause of a leader with a large store, the processor time that recording
 //! takes, the speed of a replay, and the latency of reads.
 //!
-//! `cargo bench -p deploy` prints all four, `-- pauses`, `-- recording`, `-- replay` or `-- reads` one of them, and `-- --quick` takes less time.
+//! `cargo bench -p everyorder-deploy` prints all four, `-- pauses`, `-- recording`, `-- replay` or `-- reads` one of them, and `-- --quick` takes less time.
 //! Compare within a run only. Processor times need Linux.
 #![expect(clippy::print_stdout, reason = "a benchmark prints")]
 #![expect(clippy::unwrap_used, reason = "a benchmark may")]

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::choice::Choice;
 use crate::graded::other_layout;
@@ -29,6 +29,9 @@ pub struct Handout {
     /// The suites in it: names for `cargo test --test`.
     pub suites: Vec<String>,
     /// Files that students change, with the hashes of their skeletons. New files beside them are students' as well.
+    ///
+    /// The file also lists the design pages here, or `update` of release 2026.8 would replace them. They are not graded.
+    #[serde(deserialize_with = "without_design_pages")]
     pub student_files: BTreeMap<String, String>,
     /// All other files, with their hashes.
     pub course_files: BTreeMap<String, String>,
@@ -129,7 +132,17 @@ pub(crate) fn is_own_test(path: &str) -> bool {
 
 /// Returns whether a file of the course is one that students fill in: their own tests, or a design page.
 pub(crate) fn is_filled_in(path: &str) -> bool {
-    is_own_test(path) || path.starts_with("labs/") && path.ends_with("/docs/design.md")
+    is_own_test(path) || is_design_page(path)
+}
+
+fn is_design_page(path: &str) -> bool {
+    path.starts_with("labs/") && path.ends_with("/docs/design.md")
+}
+
+fn without_design_pages<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let mut files = BTreeMap::<String, String>::deserialize(from)?;
+    files.retain(|path, _| !is_design_page(path));
+    Ok(files)
 }
 
 /// Returns a file as the course made it, if it has this hash apart from encoding, line ends and vendored dependencies.
@@ -179,7 +192,11 @@ impl Handout {
     ///
     /// None: the type has nothing that JSON cannot express.
     pub fn to_json(&self) -> serde_json::Result<String> {
-        Ok(serde_json::to_string_pretty(self)? + "\n")
+        let mut listed = self.clone();
+        listed
+            .student_files
+            .extend(self.course_files.clone().into_iter().filter(|(path, _)| is_design_page(path)));
+        Ok(serde_json::to_string_pretty(&listed)? + "\n")
     }
 
     /// Returns whether a file of the course decides on points. Pages, settings of editors and packages that no suite links do not.
@@ -310,6 +327,35 @@ mod tests {
         assert_eq!(Handout::read(dir.path()).unwrap(), handout);
         fs::write(dir.path().join(Handout::FILE), text.replace("\"schema\": 1", "\"schema\": 2")).unwrap();
         assert!(matches!(Handout::read(dir.path()), Err(HandoutError::Newer(2))));
+    }
+
+    #[test]
+    fn only_the_file_lists_a_design_page_as_the_students() {
+        let page = "labs/a/docs/design.md";
+        let handout =
+            Handout { course_files: BTreeMap::from([(page.to_owned(), hash(b"?"))]), ..Handout::default() };
+        let text = handout.to_json().unwrap();
+
+        let listed: serde_json::Value = serde_json::from_str(&text).unwrap();
+        assert_eq!(listed["student_files"][page], hash(b"?"));
+        assert_eq!(serde_json::from_str::<Handout>(&text).unwrap(), handout);
+    }
+
+    #[test]
+    fn the_innermost_package_decides_whether_a_file_is_graded() {
+        let linked = [("visualizer", false), ("visualizer/trace", true), ("handout/student", false)];
+        let linked = linked.map(|(folder, is_linked)| (folder.to_owned(), is_linked));
+        let (old, new) = (Handout::default(), Handout { linked: Some(linked.into()), ..Handout::default() });
+
+        for (path, expected) in [
+            ("visualizer/src/lib.rs", [false, false]),
+            ("visualizer/trace/src/lib.rs", [false, true]),
+            ("visualizer/trace/LICENSE", [false, false]),
+            ("handout/student/src/main.rs", [true, false]),
+            ("tests/part3.rs", [true, true]),
+        ] {
+            assert_eq!([old.is_graded(path), new.is_graded(path)], expected, "{path}");
+        }
     }
 
     #[test]

@@ -61,17 +61,8 @@ fn lines(source: &Tree) -> Lines<'_> {
 }
 
 /// Returns everything in the handout that must not be there, in words.
-///
-/// The lines in `released` are meant to be there. They excuse an equal line of a page or a snapshot, but none of Rust.
-pub(crate) fn find(
-    handout: &Tree,
-    source: &Tree,
-    released: &BTreeSet<&str>,
-    source_root: &str,
-) -> Vec<String> {
-    let mut lines = lines(source);
-    lines.secret.retain(|(line, path, _)| path.ends_with(".rs") || !released.contains(line));
-
+pub(crate) fn find(handout: &Tree, source: &Tree, source_root: &str) -> Vec<String> {
+    let lines = lines(source);
     let mut found = Vec::new();
     let mut handed_out = BTreeSet::new();
     for (path, file) in &handout.0 {
@@ -121,17 +112,14 @@ mod tests {
     fn a_handout_leaks_nothing() {
         let handout = handout();
         assert!(secret_lines(&handout.source) > 5);
-        assert_eq!(
-            find(&handout.tree, &handout.source, &BTreeSet::new(), "/no/such/path"),
-            Vec::<String>::new()
-        );
+        assert_eq!(find(&handout.tree, &handout.source, "/no/such/path"), Vec::<String>::new());
     }
 
     /// Returns the findings after a change to a handout.
     fn after(change: impl FnOnce(&mut NewHandout)) -> String {
         let mut handout = handout();
         change(&mut handout);
-        find(&handout.tree, &handout.source, &BTreeSet::new(), "/srv/course").join("\n")
+        find(&handout.tree, &handout.source, "/srv/course").join("\n")
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Validates that a handout is complete and leaks no solution.
 
 pub(crate) mod leaks;
+mod published;
 mod shared;
 mod skeleton;
 pub(crate) mod undeclared;
@@ -73,6 +74,11 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         }
         Ok(format!("searched for {}", count(leaks::secret_lines(&handout.source), "line")))
     });
+    if handout.source.0.contains_key("visualizer/everyorder/Cargo.toml") {
+        report.step("nor in the crates that can be published", || {
+            published::leak_nothing(&root, &handout.source)
+        });
+    }
     let solved = report.step_with("restoring the solutions reproduces the repository", || {
         let solved = reference::solved(&handout)?;
         Ok((format!("{} marked files", handout.skeletons.len()), solved))

@@ -2,6 +2,7 @@
 //!
 //! Use it through the crate `search`, whose `Query` chooses among these and writes the report. Code that runs once for each query
 //! belongs there, since a first build spends most of its time on optimizing this crate. `docs/engine.md` explains the layers.
+#![allow(rustdoc::private_intra_doc_links, reason = "its pages are read with `--document-private-items`")]
 
 // From the top down. `settings`, `config` and `results` are the vocabulary of all layers.
 pub mod analysis;

@@ -54,7 +54,7 @@ pub enum Verdict {
     /// A handler did not return.
     HandlerHung(HandlerFault),
     /// A handler ends the process: it overflows its stack, aborts, exits, or uses up all memory. Only a search with a
-    /// [`supervisor`] can detect this.
+    /// [`host::supervisor`] can detect this.
     HandlerDied(HandlerFault),
     /// A handler is not a function of the node's serialized fields and the event, or a node has no canonical bytes.
     Nondeterministic(HandlerFault),

@@ -1,7 +1,7 @@
 //! The driver of a lab: a program that contains the lab's code, searches its systems, and answers the questions of a viewer.
 //!
 //! `labs/<lab>/driver/` is one call of [`lab_main`]. The command `cargo lab` builds that program and starts it
-//! [supervised](supervisor); so a lab that does not compile breaks only itself, and a handler that ends its process is
+//! [supervised](host::supervisor); so a lab that does not compile breaks only itself, and a handler that ends its process is
 //! reported like any other mistake.
 //!
 //! A supervised driver does *not* print: it sends its [answer](trace::explainer::Answer) to the process that started it. Only the commands that

@@ -165,8 +165,9 @@ fn the_samples_are_current() {
         ("demo", demo()),
     ];
     for (name, mut today) in samples {
-        // They would change with every edit of the models.
+        // They would change with every edit of the models, and with every release.
         today.set_sites(&[]);
+        today.tool = trace::sample::named(name).tool;
         if std::env::var_os("UPDATE_SAMPLES").is_some() {
             let folder = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../trace/samples"));
             today.save(&folder.join(format!("{name}.json"))).unwrap();

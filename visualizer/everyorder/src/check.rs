@@ -148,7 +148,7 @@ impl Check {
         Self { job: Job::of(protocol, options, setup), foreign: None, systems }
     }
 
-    /// A check of [foreign nodes](::foreign), which audits their views and confirms each counterexample on new objects. `build` is
+    /// A check of [foreign nodes](crate::foreign), which audits their views and confirms each counterexample on new objects. `build` is
     /// called several times, and must make the same model.
     pub fn foreign(identity: Identity, build: impl Fn(&Host) -> Model + 'static) -> Self {
         let check = Self::new(build(&Host::default()));

@@ -10,16 +10,8 @@ use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
 use trace::text::in_words;
 
-/// The prefix of the inner crates' names in the public checker.
-pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
-
-/// Returns the prefix of the inner crates' names in this build.
-pub(crate) fn own_prefix() -> &'static str {
-    if host::shell::PACKAGE.starts_with(PACKAGE_PREFIX) { PACKAGE_PREFIX } else { "" }
-}
-
-/// Returns the profile for a project's manifest. Cargo ignores the profiles of dependencies.
-pub(crate) fn profile(prefix: &str) -> String {
+/// Returns the profile for a project's manifest, with this crate at an optimization level. Cargo ignores the profiles of dependencies.
+pub(crate) fn profile(own_level: u8) -> String {
     format!(
         "[profile.dev]\n\
          opt-level = 2\n\
@@ -27,25 +19,26 @@ pub(crate) fn profile(prefix: &str) -> String {
          lto = \"off\"\n\n\
          [profile.dev.package]\n\
          \"*\" = {{ opt-level = 0, debug = false }}\n\
-         everyorder.opt-level = 1\n\
-         {prefix}framework = {{ opt-level = 3, codegen-units = 1, incremental = false, debug-assertions = false }}\n\
-         {prefix}search = {{ opt-level = 3, codegen-units = 4, incremental = false, debug-assertions = false }}\n"
+         everyorder.opt-level = {own_level}\n\
+         everyorder-framework = {{ opt-level = 3, codegen-units = 1, incremental = false, debug-assertions = false }}\n\
+         everyorder-engine = {{ opt-level = 3, codegen-units = 4, incremental = false, debug-assertions = false }}\n"
     )
 }
 
 /// The seconds between two lines of progress.
 const INTERVAL: u64 = 5;
 
-/// Warns once in a process. This crate's optimization level stands for that of the engine.
+/// Warns once in a process.
 pub(crate) fn warn_if_unoptimized() {
     static WARNED: Once = Once::new();
-    if env!("OPT_LEVEL") == "0" {
+    if !search::IS_OPTIMIZED {
         WARNED.call_once(|| {
             let _closed = writeln!(
                 io::stderr(),
                 "warning: everyorder is not optimized, so searches are several times slower.\n\
-                 Use `--release`, or add this to the workspace's Cargo.toml:\n\n{}",
-                profile(own_prefix())
+                 Use `--release`, or put this into the workspace's Cargo.toml. It replaces a profile that names the packages\n\
+                 `search` or `everyorder-search`, and `framework`:\n\n{}",
+                profile(if cfg!(feature = "async") { 2 } else { 1 })
             );
         });
     }

@@ -22,7 +22,7 @@ const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
 const RELEASE: &[&str] = &["--release"];
 
 /// The usual profile with an unoptimized engine, which compiles in a quarter of the time.
-const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.engine.opt-level=0"];
+const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.everyorder-engine.opt-level=0"];
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
@@ -227,7 +227,8 @@ fn demo_profile(console: &mut Console<'_>) -> &'static [&'static str] {
 /// Returns whether cargo's folder of builds has the library of suites or of drivers. Both need the optimized engine.
 fn has_optimized_engine(folder: &Path) -> bool {
     let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.path());
-    let builds = ["testkit", "driver"].into_iter().flat_map(|package| entries(folder.join(package)));
+    let builds =
+        ["testkit", "everyorder-driver"].into_iter().flat_map(|package| entries(folder.join(package)));
     builds
         .flat_map(|build| entries(build.join("out")))
         .any(|file| file.extension().is_some_and(|it| it == "rlib"))

@@ -2,9 +2,9 @@
 //! they see. Every history has to be linearizable.
 //!
 //! ```sh
-//! cargo test -p deploy --test processes                          # a sample, about a minute
-//! cargo test -p deploy --test processes -- --include-ignored     # the long form, with a hundred kills for each design
-//! DEPLOY_SEED=7 cargo test -p deploy --test processes kills      # other random choices
+//! cargo test -p everyorder-deploy --test processes                          # a sample, about a minute
+//! cargo test -p everyorder-deploy --test processes -- --include-ignored     # the long form, with a hundred kills for each design
+//! DEPLOY_SEED=7 cargo test -p everyorder-deploy --test processes kills      # other random choices
 //! ```
 //!
 //! The nodes are processes of this same program.

@@ -39,6 +39,3 @@ pub const LINKS_OPTION: &str = "--links";
 
 /// The key of `--drift`, like [`LINKS_OPTION`].
 pub const DRIFT_OPTION: &str = "--drift";
-
-/// The name of this package, which has a prefix in the public checker.
-pub const PACKAGE: &str = env!("CARGO_PKG_NAME");

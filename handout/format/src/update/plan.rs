@@ -285,3 +285,17 @@ fn swap(place: &Path, made: &Path) -> Result<(), UpdateError> {
         at("move", made)(error)
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_files_are_counted() {
+        let files = ["Cargo.toml", "labs/a/course/lib.rs", "labs/clippy.toml", "tests/a.rs", "tests/a/b.rs"];
+        assert_eq!(
+            summary(&files.map(str::to_owned).into()),
+            "5 files, in Cargo.toml, labs/, labs/a/, tests/"
+        );
+    }
+}

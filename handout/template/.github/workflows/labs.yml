@@ -13,12 +13,10 @@ jobs:
       # The labs, with tests of your own. The libraries under them were tested before you got them.
       - name: tests
         run: >
-          cargo test --locked --no-fail-fast --workspace --exclude allocator --exclude framework --exclude runner --exclude trace --exclude deploy
-          --exclude search --exclude models --exclude supervisor --exclude visualizer --exclude driver --exclude lab
-          --exclude shell --exclude testkit --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude format
-          --exclude dataflow --exclude etcd --exclude etcd-api --exclude etcd-bench --exclude etcd-driver --exclude etcd-raft
-          --exclude etcd-store --exclude portable --exclude relocation --exclude replayer --exclude child --exclude coverage
-          --exclude tracefile --exclude explainer --exclude tools --exclude prove --exclude prover --exclude renamed --exclude student --exclude viewer
+          cargo test --locked --no-fail-fast --workspace --exclude 'everyorder-*' --exclude 'etcd*' --exclude testkit
+          --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude allocator --exclude coverage
+          --exclude dataflow --exclude format --exclude prove --exclude prover --exclude relocation --exclude renamed
+          --exclude student --exclude viewer
       - name: points
         if: always()
         run: |

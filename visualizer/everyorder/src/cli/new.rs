@@ -6,12 +6,11 @@ use std::{fs, io};
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use host::shell::{Console, ExitCode};
 
-use super::source::Source;
-use crate::notices::{PACKAGE_PREFIX, profile};
+use super::source::{PACKAGE_PREFIX, Source};
+use crate::notices::profile;
 
-/// The names that cargo forbids for a program, those of the project's direct dependencies, and those in its profile.
-const RESERVED: [&str; 8] =
-    ["build", "deps", "examples", "incremental", "everyorder", "serde", "framework", "search"];
+/// The names that cargo forbids for a program, and those of the project's direct dependencies.
+const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
 
 /// A protocol with a bug, and what its project needs.
 struct Template {
@@ -22,8 +21,8 @@ struct Template {
     features: &'static str,
     dependencies: &'static str,
     profile: &'static str,
-    /// Further crates of this project that run in every step.
-    optimized: &'static [&'static str],
+    /// The optimization level of `everyorder`, whose adapter for async code runs in every step.
+    own_level: u8,
     /// The text of `.cargo/config.toml`.
     config: Option<&'static str>,
 }
@@ -34,7 +33,7 @@ const LOCK: Template = Template {
     features: "",
     dependencies: "",
     profile: "",
-    optimized: &[],
+    own_level: 1,
     config: None,
 };
 
@@ -44,7 +43,7 @@ const TICKET: Template = Template {
     features: ", features = [\"async\", \"isolation\"]",
     dependencies: "tokio = { version = \"1\", features = [\"macros\", \"rt\", \"sync\", \"time\"] }\n",
     profile: "# Add each library that you check.\ntokio.opt-level = 2\n",
-    optimized: &["asynchronous", "foreign", "isolation"],
+    own_level: 2,
     config: Some(include_str!("../../template/async/config.toml")),
 };
 
@@ -105,46 +104,20 @@ fn name<'a>(folder: &'a Path, template: &Template) -> Result<&'a str, String> {
         ));
     }
     let is_dependency = template.dependencies.starts_with(&format!("{name} ="));
-    if RESERVED.contains(&name) || is_dependency {
+    if RESERVED.contains(&name) || name.starts_with(PACKAGE_PREFIX) || is_dependency {
         return Err(format!("cargo or a dependency uses the name `{name}`; choose another"));
     }
     Ok(name)
 }
 
-/// Returns the profile of a project whose inner crates have this prefix.
-fn profile_of(template: &Template, prefix: &str) -> String {
-    let optimized: String =
-        template.optimized.iter().map(|name| format!("{prefix}{name}.opt-level = 2\n")).collect();
-    profile(prefix) + &optimized + template.profile
-}
-
-/// Returns the profile with both names of each inner crate. Cargo warns of unused names in a manifest, but not in its configuration.
-fn profile_of_either(template: &Template) -> String {
-    let prefixed = profile_of(template, PACKAGE_PREFIX);
-    let inner: String =
-        prefixed.split_inclusive('\n').filter(|line| line.starts_with(PACKAGE_PREFIX)).collect();
-    format!("{}# The same crates in the public checker.\n{inner}", profile_of(template, ""))
-}
-
 fn create(folder: &Path, name: &str, source: &Source, template: &Template) -> io::Result<()> {
-    let mut config = Vec::from_iter(template.config.map(str::to_owned));
-    let profile = match source.prefix {
-        Some(prefix) => profile_of(template, prefix),
-        None => {
-            config.push(profile_of_either(template));
-            "# That profile is in .cargo/config.toml, since the crates' names depend on the repository.\n"
-                .to_owned()
-        }
-    };
-
-    // Its version differs from ours: a lock file cannot have two local packages with the same name and version.
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,
         keys = source.keys,
         features = template.features,
         dependencies = template.dependencies,
-        profile = profile,
+        profile = profile(template.own_level) + template.profile,
         patch = source.patch
     );
     let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));
@@ -153,9 +126,9 @@ fn create(folder: &Path, name: &str, source: &Source, template: &Template) -> io
     // Fails if the folder exists, so nothing is overwritten.
     fs::create_dir(folder)?;
     fs::create_dir(folder.join("src"))?;
-    if !config.is_empty() {
+    if let Some(config) = template.config {
         fs::create_dir(folder.join(".cargo"))?;
-        fs::write(folder.join(".cargo/config.toml"), config.join("\n"))?;
+        fs::write(folder.join(".cargo/config.toml"), config)?;
     }
     let files = [
         ("Cargo.toml", &*manifest),

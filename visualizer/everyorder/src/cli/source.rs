@@ -5,7 +5,8 @@ use std::{env, fs};
 
 use serde_json::Value;
 
-use crate::notices::{PACKAGE_PREFIX, own_prefix};
+/// The prefix of the inner packages' names.
+pub(super) const PACKAGE_PREFIX: &str = "everyorder-";
 
 /// The indexes by which cargo records crates.io, also if a mirror replaces it.
 const CRATES_IO: [&str; 2] =
@@ -17,15 +18,13 @@ pub(super) struct Source {
     pub(super) keys: String,
     /// A `[patch]` table if the source is a package, or nothing.
     pub(super) patch: String,
-    /// The prefix of the inner crates' names, unless only a download would show it.
-    pub(super) prefix: Option<&'static str>,
 }
 
 impl Source {
-    /// A repository, which may hold the whole project or the public checker.
+    /// A git repository.
     pub(super) fn git(url: &str, rev: Option<&str>) -> Self {
         let rev = rev.map(|rev| format!(", rev = {}", string(rev))).unwrap_or_default();
-        Self { keys: format!("git = {}{rev}", string(url)), patch: String::new(), prefix: None }
+        Self { keys: format!("git = {}{rev}", string(url)), patch: String::new() }
     }
 
     /// A registry, by its name in cargo's configuration.
@@ -42,17 +41,13 @@ impl Source {
 
     /// The registry that this further key names, or crates.io without one.
     fn published(key: &str) -> Self {
-        Self {
-            keys: format!("version = \"{}\"{key}", env!("PUBLIC_VERSION")),
-            patch: String::new(),
-            prefix: Some(PACKAGE_PREFIX),
-        }
+        Self { keys: format!("version = \"{}\"{key}", env!("CARGO_PKG_VERSION")), patch: String::new() }
     }
 
-    /// A checkout of the project or of the public checker, the crate's folder in one, or its unpacked package.
+    /// A checkout of the project, the crate's folder in one, or its unpacked package.
     pub(super) fn path(given: &Path) -> Result<Self, String> {
         let folders = [given.join("visualizer/everyorder"), given.to_owned()];
-        let folder = folders.into_iter().find(|dir| has_package(dir, "everyorder"));
+        let folder = folders.into_iter().find(|dir| has_everyorder(dir));
         let folder = folder.and_then(|dir| host::os::files::canonical(&dir).ok()).ok_or_else(|| {
             format!(
                 "`{}` does not contain everyorder; name its source with `--git URL`, `--path DIR` or `--registry NAME`",
@@ -61,12 +56,9 @@ impl Source {
         })?;
 
         let is_package = folder.join("Cargo.toml.orig").is_file();
-        let is_public =
-            is_package || has_package(&folder.with_file_name("shell"), &format!("{PACKAGE_PREFIX}shell"));
         Ok(Self {
             keys: format!("path = {}", string(&folder.to_string_lossy())),
             patch: if is_package { patch(&folder)? } else { String::new() },
-            prefix: Some(if is_public { PACKAGE_PREFIX } else { "" }),
         })
     }
 
@@ -85,8 +77,7 @@ impl Source {
         let index = match origin.split_once('+')? {
             ("git", place) => {
                 let (url, commit) = place.rsplit_once('#')?;
-                let source = Self::git(url.split('?').next()?, Some(commit));
-                return Some(Self { prefix: Some(own_prefix()), ..source });
+                return Some(Self::git(url.split('?').next()?, Some(commit)));
             }
             ("registry", index) => index,
             ("sparse", _) => origin,
@@ -99,9 +90,8 @@ impl Source {
     }
 }
 
-fn has_package(folder: &Path, name: &str) -> bool {
-    fs::read_to_string(folder.join("Cargo.toml"))
-        .is_ok_and(|text| text.contains(&format!("\nname = \"{name}\"")))
+fn has_everyorder(folder: &Path) -> bool {
+    fs::read_to_string(folder.join("Cargo.toml")).is_ok_and(|text| text.contains("\nname = \"everyorder\""))
 }
 
 /// Returns the table that leads cargo to the inner packages in the lock file of an unpacked `everyorder`.

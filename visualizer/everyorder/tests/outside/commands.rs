@@ -61,7 +61,7 @@ fn help_version_and_completions_need_no_build() {
 #[test]
 fn new_refuses_bad_input_and_overwrites_nothing() {
     let dir = tempdir().unwrap();
-    for args in ["1st", "a\"b", "search", "..", "fine --path nowhere", "fine --registry a/b"] {
+    for args in ["1st", "a\"b", "everyorder-engine", "..", "fine --path nowhere", "fine --registry a/b"] {
         run(&dir, &format!("everyorder new {args}"), 64);
     }
     assert_eq!(fs::read_dir(&dir).unwrap().count(), 0);
@@ -77,7 +77,7 @@ fn a_project_names_the_registry_that_was_asked_for_or_installed_from() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let manifest = |name: &str| fs::read_to_string(dir.path().join(name).join("Cargo.toml")).unwrap();
     run(&dir, "everyorder new asked --registry ours", 0);
-    let version = format!("version = \"{}\"", include_str!("../../../../handout/VERSION").trim());
+    let version = format!("version = \"{}\"", env!("CARGO_PKG_VERSION"));
     assert!(manifest("asked").contains(&format!(r#"everyorder = {{ {version}, registry = "ours" }}"#)));
 
     let program = dir.path().join("bin").join(format!("everyorder{}", std::env::consts::EXE_SUFFIX));
@@ -93,7 +93,7 @@ fn a_project_names_the_registry_that_was_asked_for_or_installed_from() {
         std::process::Command::new(&program).args(["new", name]).current_dir(&dir).output().unwrap();
         let manifest = manifest(name);
         assert!(
-            manifest.contains(&format!("{version}{keys}")) && manifest.contains("everyorder-search"),
+            manifest.contains(&format!("{version}{keys}")) && manifest.contains("everyorder-engine"),
             "{manifest}"
         );
     }
@@ -118,7 +118,7 @@ fn an_async_project_has_its_feature_flag_and_profile() {
     run(&dir, "everyorder new mine --async", 0);
     let parts = [
         ("Cargo.toml", r#"features = ["async", "isolation"] }"#),
-        ("Cargo.toml", "\nasynchronous.opt-level = 2\n"),
+        ("Cargo.toml", "\neveryorder.opt-level = 2\n"),
         ("Cargo.toml", "\ntokio.opt-level = 2\n"),
         (".cargo/config.toml", "tokio_unstable"),
         ("src/protocol.rs", r#"Protocol::new("mine""#),

@@ -1,4 +1,4 @@
-//! An independent check that the kept states are a proof. It is slow, and runs only [in the project's tests](crate::certify_proofs).
+//! An independent check that the kept states are a proof. It is slow, and runs only [in the project's tests](crate::model::audit::certify_proofs).
 //!
 //! It takes every enabled step from the engine's tables, delivers every copy of every live message, and has [its own network](channels).
 //! Of the reduction it trusts only the classes, which [`stability`](super::stability) checks. It does not evaluate step invariants.
