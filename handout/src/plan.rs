@@ -215,7 +215,7 @@ mod tests {
             "search/benches/states.rs",
             "search/tests/it/model_counts.rs",
             "visualizer/src/snapshots/a.snap",
-            "search/studies/Cargo.toml",
+            "visualizer/fuzz/Cargo.toml",
             "visualizer/everyorder/src/lib.rs",
             "labs/clippy.toml",
             "labs/pingpong/src/server.rs",
@@ -265,7 +265,7 @@ mod tests {
         search/benches/states.rs                out: tests and benchmarks of the checker stay
         search/tests/it/model_counts.rs           out: tests and benchmarks of the checker stay
         visualizer/src/snapshots/a.snap         → visualizer/src/snapshots/a.snap
-        search/studies/Cargo.toml               out: its package is not a member of the workspace
+        visualizer/fuzz/Cargo.toml              out: its package is not a member of the workspace
         visualizer/everyorder/src/lib.rs        out: its manifest says that it stays
         labs/clippy.toml                        → labs/clippy.toml
         labs/pingpong/src/server.rs             → labs/pingpong/src/server.rs
@@ -289,8 +289,8 @@ mod tests {
         tests/testkit/src/lib.rs                → tests/testkit/src/lib.rs
         tests/testkit/tests/self.rs             out: only suites and their harness are handed out
         tests/testkit/fixture/main.rs           out: its manifest says that it stays
-        tests/kits/raftkit/src/lib.rs                → tests/kits/raftkit/src/lib.rs
-        tests/project/designs/src/lib.rs                out: only suites and their harness are handed out
+        tests/kits/raftkit/src/lib.rs           → tests/kits/raftkit/src/lib.rs
+        tests/project/designs/src/lib.rs        out: only suites and their harness are handed out
         handout/src/plan.rs                     out: not part of a handout
         handout/format/src/lib.rs               → handout/format/src/lib.rs
         handout/bugs/raft/a.patch               out: not part of a handout
