@@ -10,7 +10,7 @@ const WORKSPACE: &str = r#"
 [workspace]
 resolver = "3"
 members = ["lab"]
-package = { version = "0.1.0", edition = "2024", rust-version = "1.85", license = "MIT" }
+package = { version = "0.1.0", edition = "2024", rust-version = "1.85", license = "MIT", publish = false }
 lints = {}
 "#;
 

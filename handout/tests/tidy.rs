@@ -49,7 +49,10 @@ fn every_file_begins_with_its_responsibility() {
 
 #[test]
 fn in_the_students_tools_only_host_knows_the_operating_system() {
-    let only_for_unix = [
+    let exempt = [
+        "framework/host/src/os",
+        "framework/host/src/counters.rs",
+        // These run only on Unix.
         "search/allocator",
         "search/dataflow",
         "visualizer/everyorder/src/isolation",
@@ -61,8 +64,7 @@ fn in_the_students_tools_only_host_knows_the_operating_system() {
         let path = path.strip_prefix(root()).unwrap();
         let is_product =
             path.iter().any(|part| part == "src" || part == "course") && !path.ends_with("tests.rs");
-        let is_exempt =
-            path.starts_with("framework/host/src/os") || only_for_unix.iter().any(|it| path.starts_with(it));
+        let is_exempt = exempt.iter().any(|it| path.starts_with(it));
         if !is_product || is_exempt {
             continue;
         }

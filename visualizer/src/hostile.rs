@@ -196,8 +196,8 @@ fn edited_files_are_refused_or_exported() {
 
 #[test]
 fn the_first_version_is_still_read() {
-    let json = include_bytes!("../../framework/tracefile/src/file/v1.json");
-    let trace = TraceFile::parse(Path::new("v1.json"), json).unwrap();
+    let json = std::fs::read("../framework/tracefile/src/file/v1.json").unwrap();
+    let trace = TraceFile::parse(Path::new("v1.json"), &json).unwrap();
     assert_eq!((trace.version, trace.steps.len(), trace.predicates.len()), (1, 5, 0));
     assert!(trace.start.nodes.iter().all(|node| node.up));
     show_all(trace.clone());

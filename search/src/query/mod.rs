@@ -1,6 +1,6 @@
 //! The one way into a search: a [`Query`] says what to check and how, and running it gives a [`Report`](report::Report).
 //!
-//! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
+//! The command line, `everyorder::Check`, graded stages and replays all build a query, so they share its defaults and
 //! its refusals.
 
 pub(crate) mod advice;
