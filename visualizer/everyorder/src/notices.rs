@@ -36,8 +36,8 @@ pub(crate) fn warn_if_unoptimized() {
             let _closed = writeln!(
                 io::stderr(),
                 "warning: everyorder is not optimized, so searches are several times slower.\n\
-                 Use `--release`, or put this into the workspace's Cargo.toml. It replaces a profile that names the packages\n\
-                 `search` or `everyorder-search`, and `framework`:\n\n{}",
+                 Use `--release`, or put this into the workspace's Cargo.toml. Delete any older profile, there or in\n\
+                 .cargo/config.toml: the packages `search` and `framework` have other names now.\n\n{}",
                 profile(if cfg!(feature = "async") { 2 } else { 1 })
             );
         });

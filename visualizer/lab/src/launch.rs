@@ -140,17 +140,22 @@ pub(crate) fn hand_over(name: &str, args: &[OsString], console: &mut Console<'_>
     if help::is_asked(args) {
         return help::of_program(name, args, console);
     }
-    let workspace = match Workspace::of_this_program() {
+    let workspace = match own_workspace(console) {
         Ok(workspace) => workspace,
-        Err(error) => {
-            console.error(error);
-            return ExitCode::Usage;
-        }
+        Err(code) => return code,
     };
     match build(&workspace, Program::Binary(name), console) {
         Ok(program) => become_program(&program, args, console),
         Err(code) => code,
     }
+}
+
+/// Returns the workspace with this program's sources. For a program that was copied out of it, that is the one around the current folder.
+pub(crate) fn own_workspace(console: &mut Console<'_>) -> Result<Workspace, ExitCode> {
+    Workspace::of_this_program().or_else(|_| Workspace::find(&console.here)).map_err(|error| {
+        console.error(error);
+        ExitCode::Usage
+    })
 }
 
 /// The benchmark, the package `bench` of some lab: builds its program, and replaces this process by it. Commands of the

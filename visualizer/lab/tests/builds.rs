@@ -44,7 +44,7 @@ fn the_demo_waits_for_no_optimization_unless_that_is_done() {
 
     // An editor's check leaves only metadata.
     fs::write(out.join("libtestkit-0.rmeta"), "").unwrap();
-    assert_eq!(arguments().contains("search.opt-level=0"), cfg!(debug_assertions));
+    assert_eq!(arguments().contains("everyorder-engine.opt-level=0"), cfg!(debug_assertions));
 
     fs::write(out.join("libtestkit-0.rlib"), "").unwrap();
     assert!(!arguments().contains("opt-level"));
