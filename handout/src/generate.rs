@@ -151,7 +151,7 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
         }
     }
     pages::unlink(&mut tree, &left_out)?;
-    for path in pages::remove_unused_pictures(&mut tree) {
+    for path in pages::remove_unused_pictures(&mut tree, &source) {
         left_out.insert(path, "no page of the handout shows it".to_owned());
     }
     lock::trim(&mut tree)?;

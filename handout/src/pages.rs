@@ -21,18 +21,21 @@ pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Re
     Ok(())
 }
 
-/// Removes the pictures outside the labs that no page names, and returns their paths.
-pub(crate) fn remove_unused_pictures(tree: &mut Tree) -> Vec<String> {
-    let pages = tree.0.keys().filter(|path| path.ends_with(".md"));
-    let text = String::from_iter(pages.filter_map(|path| tree.text(path).ok()));
-
-    let is_unused = |path: &str| {
-        let name = path.rsplit('/').next().unwrap_or(path);
-        !path.starts_with("labs/")
-            && (name.ends_with(".png") || name.ends_with(".svg"))
-            && !text.contains(name)
+/// Removes the pictures outside the labs that only the left-out files of the `source` name, and returns their paths.
+pub(crate) fn remove_unused_pictures(tree: &mut Tree, source: &Tree) -> Vec<String> {
+    let names = |tree: &Tree, name: &str| {
+        tree.0.keys().any(|path| tree.text(path).is_ok_and(|text| text.contains(name)))
     };
-    tree.0.extract_if(.., |path, _| is_unused(path)).map(|(path, _)| path).collect()
+    let is_picture =
+        |path: &&String| !path.starts_with("labs/") && (path.ends_with(".png") || path.ends_with(".svg"));
+    let is_unused = |path: &&String| {
+        let name = path.rsplit('/').next().unwrap_or(path);
+        names(source, name) && !names(tree, name)
+    };
+
+    let unused = Vec::from_iter(tree.0.keys().filter(is_picture).filter(is_unused).cloned());
+    tree.0.retain(|path, _| !unused.contains(path));
+    unused
 }
 
 /// Returns a page of the template as it reads in a handout's root. Its links are written to work in the repository.
@@ -112,6 +115,20 @@ mod tests {
             "| 2 | [elections](docs/part2.md) | 5.1 |\n| 3 | the log | [5.3](x) |\n`a[0](b)`\n"
         );
         assert_eq!(tree.text("labs/raft/docs/part2.md").unwrap(), "next, [all](../README.md)\n");
+    }
+
+    #[test]
+    fn a_picture_stays_behind_only_with_the_pages_that_show_it() {
+        let mut tree = Tree::default();
+        tree.add_text("docs/students.md", "![](both.png) ![](my%20figure.png)");
+        for picture in ["docs/both.png", "docs/my figure.png", "docs/lecture.svg"] {
+            tree.add_text(picture, "");
+        }
+        let mut source = tree.clone();
+        source.add_text("docs/teaching.md", "![](both.png) ![](lecture.svg)");
+
+        assert_eq!(remove_unused_pictures(&mut tree, &source), ["docs/lecture.svg"]);
+        assert_eq!(tree.0.len(), 3);
     }
 
     #[test]

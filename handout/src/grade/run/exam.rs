@@ -209,6 +209,11 @@ fn clean(folder: &Path) -> Result<(Tree, Handout)> {
 fn hidden(folder: &Path, handout: &Handout) -> Result<Tree> {
     let hidden = Tree::read(folder, &|path| path.starts_with("target/"))?;
     ensure!(!hidden.0.is_empty(), "no hidden tests in `{}`", folder.display());
+    if let Some((path, place)) = hidden.0.keys().find_map(|path| Some((path, new_place(path, handout)?))) {
+        bail!(
+            "the hidden file `{path}` would have no effect: this handout has that crate in `{place}`; move the file there"
+        );
+    }
     if let Some(path) = hidden.0.keys().find(|path| handout.may_be_students(path)) {
         bail!("`{path}` among the hidden tests is a student's file");
     }
@@ -243,6 +248,15 @@ fn chosen(all: Vec<Suite>, names: &[String]) -> Result<Vec<Suite>> {
     Ok(chosen)
 }
 
+/// Returns the folder in which a handout has the harness or the kit that earlier handouts had at a path.
+fn new_place(path: &str, handout: &Handout) -> Option<String> {
+    let (name, inside) = path.strip_prefix("tests/")?.split_once('/')?;
+    let place = if name == "support" { "tests/testkit".to_owned() } else { format!("tests/kits/{name}") };
+    let has_crate = |folder: &str| handout.course_files.contains_key(&format!("{folder}/Cargo.toml"));
+
+    (inside.starts_with("src/") && has_crate(&place) && !has_crate(&format!("tests/{name}"))).then_some(place)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -258,6 +272,26 @@ mod tests {
         assert_eq!(Vec::from_iter(exam.course().unwrap().optional), ["labs/raft/src/lease_server.rs"]);
         exam.suites.clone_from(&exam.public);
         assert!(exam.course().unwrap().optional.is_empty());
+    }
+
+    #[test]
+    fn a_hidden_file_of_a_moved_crate_is_recognized() {
+        let with_crates = |folders: [&str; 2]| Handout {
+            course_files: folders.map(|folder| (format!("tests/{folder}/Cargo.toml"), String::new())).into(),
+            ..Handout::default()
+        };
+        let (old, new) = (with_crates(["support", "raftkit"]), with_crates(["testkit", "kits/raftkit"]));
+
+        for (path, expected) in [
+            ("tests/support/src/judge.rs", Some("tests/testkit")),
+            ("tests/raftkit/src/lib.rs", Some("tests/kits/raftkit")),
+            ("tests/kits/raftkit/src/lib.rs", None),
+            ("tests/support/mod.rs", None),
+            ("tests/part3/more.rs", None),
+        ] {
+            assert_eq!(new_place(path, &new).as_deref(), expected, "{path}");
+            assert_eq!(new_place(path, &old), None, "{path}");
+        }
     }
 
     #[test]
