@@ -263,7 +263,7 @@ mod tests {
         framework/src/lib.rs                    → framework/src/lib.rs
         framework/runner/tests/it.rs            out: tests and benchmarks of the checker stay
         search/benches/states.rs                out: tests and benchmarks of the checker stay
-        search/tests/it/model_counts.rs           out: tests and benchmarks of the checker stay
+        search/tests/it/model_counts.rs         out: tests and benchmarks of the checker stay
         visualizer/src/snapshots/a.snap         → visualizer/src/snapshots/a.snap
         visualizer/fuzz/Cargo.toml              out: its package is not a member of the workspace
         visualizer/everyorder/src/lib.rs        out: its manifest says that it stays

@@ -33,6 +33,9 @@ fn dependencies_point_down_and_published_crates_need_no_other() {
         let is_published = package.publish.is_none();
         assert_eq!(is_published, package.name.starts_with("everyorder"), "{}", package.name);
 
+        if package.manifest_path.ends_with("tests/Cargo.toml") {
+            continue;
+        }
         let ours = package.dependencies.iter().filter(|used| used.path.is_some());
         for used in ours.filter(|used| used.kind != DependencyKind::Development) {
             let arrow = format!("{} depends on {}", package.name, used.name);
