@@ -46,10 +46,10 @@ impl Labs {
         let shared: BTreeMap<_, _> =
             manifest::dependencies_with_paths(&manifest::parse(tree, "Cargo.toml")?).into_iter().collect();
         let members = manifest::packages(tree)?;
+        let is_member = |folder: &str| members.iter().any(|member| member == folder);
         let mut beside_suites: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for path in tree.0.keys() {
-            if let Some(entry) = entry_of_tests(path, |folder| members.iter().any(|member| member == folder))
-            {
+            if let Some(entry) = entry_of_tests(path, is_member) {
                 beside_suites.entry(entry).or_default().push(path);
             }
         }
@@ -61,11 +61,8 @@ impl Labs {
         for folder in members.iter().cloned() {
             let manifest = manifest::parse(tree, &format!("{folder}/Cargo.toml"))?;
             let own = suites.iter().filter(|suite| suite.folder == folder);
-            let mut entries: BTreeSet<&str> = own
-                .filter_map(|suite| {
-                    entry_of_tests(&suite.source, |it| members.iter().any(|member| member == it))
-                })
-                .collect();
+            let mut entries: BTreeSet<&str> =
+                own.filter_map(|suite| entry_of_tests(&suite.source, is_member)).collect();
             let code = code_of(&entries);
             entries.extend(beside_suites.keys().filter(|entry| {
                 let name = entry.trim_start_matches("tests/");

@@ -32,3 +32,21 @@ pub(super) fn leak_nothing(root: &Path, source: &Tree) -> Result<String> {
     ensure!(found.is_empty(), "{}", found.join("\n").replace("the handout", "a package"));
     Ok(format!("{} in {}", count(published.0.len(), "file"), count(packages.len(), "crate")))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::generate;
+
+    #[test]
+    fn a_solution_in_a_published_crate_is_found() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let mut source = generate::read_source(root).unwrap();
+        let solution = source.text("labs/raft/src/server/mod.rs").unwrap().to_owned();
+        source.add_text("search/models/src/paxos.rs", solution);
+
+        let found = leak_nothing(root, &source).unwrap_err().to_string();
+        assert!(found.starts_with("search/models/src/paxos.rs:1: the words"), "{found}");
+        assert!(found.contains("\nlabs/raft/src/server/mod.rs:"), "{found}");
+    }
+}
