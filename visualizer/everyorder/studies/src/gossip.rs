@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 use async_trait::async_trait;
-use everyorder::asynchronous::{Async, Event, Io, Service};
 use chitchat::transport::{Socket, Transport};
 use chitchat::{
     Chitchat, ChitchatConfig, ChitchatHandle, ChitchatId, ChitchatMessage, Deserializable,
     FailureDetectorConfig, Serializable, spawn_chitchat,
 };
+use everyorder::asynchronous::{Async, Event, Io, Service};
 use everyorder::foreign::{Codec, Host, Identity, Opaque};
 use framework::Address;
 use framework::testing::{Action, Guidance, Links, Predicate, System, SystemError};
