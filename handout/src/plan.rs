@@ -77,7 +77,7 @@ pub(crate) struct Plan {
     needed: BTreeSet<String>,
     /// The paths that any lab needs.
     used: BTreeSet<String>,
-    /// What each manifest declares, by its folder.
+    /// The declarations of each manifest, by its folder.
     declared: BTreeMap<String, Declared>,
 }
 

@@ -49,7 +49,7 @@ pub struct Config {
 pub struct Capacity {
     /// The most messages on one link.
     pub messages: u16,
-    /// What happens to a send beyond that.
+    /// The treatment of a send beyond that.
     pub overflow: Overflow,
 }
 

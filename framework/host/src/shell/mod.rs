@@ -31,7 +31,7 @@ pub use reminder::Reminder;
 pub use workload::check_workload;
 pub use workspace::{Workspace, WorkspaceError};
 
-/// The reason why a command cannot go on, with its exit code.
+/// The reason why a command fails, with its exit code.
 pub type Problem = (ExitCode, String);
 
 /// The key of `--links` among a lab's own options, with which a trace builds its system again. No lab's option has dashes in front.

@@ -159,7 +159,7 @@ pub struct Answers {
     pub properties: Vec<Answered>,
     /// The remarks on the way into a trap.
     pub notes: Vec<String>,
-    /// What the search saw of each action.
+    /// The use of each action.
     pub actions: Vec<ActionUse>,
     /// The number of states, in breadth-first order, that the limits did not keep from being expanded.
     pub expanded: u64,

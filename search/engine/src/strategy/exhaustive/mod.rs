@@ -45,7 +45,7 @@ const NO_SYMMETRY: &str =
 /// A breadth-first search with its reductions.
 #[derive(Clone, Copy)]
 pub struct Exhaustive<'c> {
-    /// What to check, and the limits.
+    /// The properties and the limits.
     pub settings: &'c Config,
     /// Whether a reduction is requested.
     pub reduce: bool,
@@ -92,7 +92,7 @@ pub struct Searched {
     pub shares: Vec<Share>,
     /// Whether [`Exhaustive::max_handler_calls`] ended the search.
     pub out_of_work: bool,
-    /// What the report needs besides the results.
+    /// The report's facts besides the results.
     pub remarks: Remarks,
 }
 
@@ -101,7 +101,7 @@ pub struct Searched {
 pub struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::results::Coverage) that are about types which cannot be decoded.
     pub undecodable: SortedSet<String>,
-    /// What the search saw of each action.
+    /// The use of each action.
     pub actions: Vec<ActionUse>,
     /// Whether it may have missed a deadlock, because a duplicate need not arrive, a link can drop a message unseen, a crash can lose or
     /// prevent one, timers change only their order, an action is optional, or a step was excluded and not impossible.
@@ -122,7 +122,7 @@ pub struct Remarks {
     pub covers_lazy: bool,
     /// The message that had piled up when it reached a limit.
     pub pile: Option<Piled>,
-    /// What the capacity of links did to the search.
+    /// The effect of the links' capacity on the search.
     pub crowding: Crowding,
     /// For each of the first [sought](Config::sought) goals, the least depth of a visited state that satisfies it.
     pub goal_depths: Vec<Option<u32>>,

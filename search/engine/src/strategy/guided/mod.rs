@@ -48,7 +48,7 @@ pub struct Guided {
     pub reach: Reach,
     /// The state in which the first healing run reached its goal.
     pub recovered: Option<State>,
-    /// What the walks saw of each action.
+    /// The use of each action.
     pub actions: Vec<ActionUse>,
     /// The work of all walks.
     pub work: Work,
