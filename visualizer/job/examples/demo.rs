@@ -5,7 +5,7 @@
 #[expect(dead_code, unreachable_pub, reason = "it is a module of a library")]
 mod paxos;
 
-// For that module: a handout keeps only the dependencies that the package's own files name.
+// That module lies outside this package. A handout keeps only the dependencies that a source names.
 use relocation as _;
 
 fn main() -> std::process::ExitCode {
