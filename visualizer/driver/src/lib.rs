@@ -20,7 +20,7 @@
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `command.rs`, `command/`, `options.rs`, `help.rs` | `search` and `doctor`, and their command lines; `job::process::job` defines the options of a search |
+//! | `command.rs`, `command/`, `options.rs`, `help.rs` | `search` and `doctor`, and their command lines; `job::options` defines the options of a search |
 //! | `json.rs`, `missed.rs`, `finish.rs` | the JSON report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
 //! | `live.rs` | the system of a viewer's question |

@@ -293,7 +293,7 @@ fn explain_now(trace: Trace, target: &Target<'_>, exact: Replay<'_>) -> Trace {
 ///
 /// Returns `events` as they are if they do not show the target.
 ///
-/// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Stimulus* (ddmin); DSLabs `TraceMinimizer`.
+/// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (ddmin); DSLabs `TraceMinimizer`.
 pub fn minimize(start: &State, events: Vec<Event>, target: &Target<'_>) -> Vec<Event> {
     minimize_with(&target.cursor(start), events, target, Replay::default())
 }
