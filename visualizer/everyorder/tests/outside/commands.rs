@@ -38,6 +38,12 @@ fn the_demo_is_shown_and_exported() {
 }
 
 #[test]
+fn a_search_warns_exactly_if_the_engine_is_not_optimized() {
+    let text = run(&tempdir().unwrap(), "lock search", 10);
+    assert_eq!(text.contains("is not optimized"), !everyorder::search::IS_OPTIMIZED, "{text}");
+}
+
+#[test]
 fn help_version_and_completions_need_no_build() {
     let dir = tempdir().unwrap();
     for program in ["everyorder", "lock"] {

@@ -248,8 +248,11 @@ fn panics_and_busy_loops_are_findings() {
         (Probe::BlockingPanic, "in a closure"),
         (Probe::BusyLoop, "busy loop"),
     ];
+    // Unoptimized, the polls of a busy loop take nearly as long as a handler may by default.
+    let settings = Settings { handler_time: SECONDS, ..Settings::default() };
+
     for (probe, text) in cases {
-        let verdict = search(&system(unseeded(probe), 1), Settings::default(), Strategy::Bfs).verdict;
+        let verdict = search(&system(unseeded(probe), 1), settings.clone(), Strategy::Bfs).verdict;
         let shown = verdict.to_string();
         assert!(
             verdict.word() == "handler-panicked" && shown.contains(text) && shown.contains(file!()),
