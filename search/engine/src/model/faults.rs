@@ -10,9 +10,8 @@ use framework::testing::AnyNode;
 /// The numbers used so far are part of a state in such a search: with fewer faults left, less can happen.
 ///
 /// ```
-/// use framework::Address;
-/// use search::Faults;
-///
+/// # use engine::model::faults::Faults;
+/// # use framework::Address;
 /// let mut faults = Faults::default();
 /// faults.crashes(1).restarts(1).node(Address::server(3), false);
 /// assert!(!faults.is_off());
