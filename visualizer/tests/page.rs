@@ -120,6 +120,10 @@ fn keys_links_and_the_mouse_move_the_step() {
     assert_eq!(step(&mut page), 9);
     page.ask("location.hash = '#step=4'; new Promise((done) => setTimeout(done, 500))");
     assert_eq!(step(&mut page), 4);
+    // The page may write its address between a change of it and the event for that.
+    page.ask("location.hash = '#step=7'; history.replaceState(null, '', '#step=4')");
+    page.ask("new Promise((done) => setTimeout(done, 500))");
+    assert_eq!(step(&mut page), 7);
     page.open(&file, "#step=999");
     assert_eq!(step(&mut page), 18);
     page.open(&file, "#step=x\"><img src=x>");

@@ -138,16 +138,17 @@
     $('prompt').hidden = true;
     prompts[asked][1](text);
   });
-  // The step, the base and the view that the address names.
-  function linked() {
-    const [, step, base, view] = /^#(?:step=(\d{1,9}))?(?:&compare=(\d{1,9}))?&?(lecture)?$/.exec(location.hash) ?? [];
+  // The step, the base and the view that the fragment of an address names.
+  function linked(hash) {
+    const [, step, base, view] = /^#(?:step=(\d{1,9}))?(?:&compare=(\d{1,9}))?&?(lecture)?$/.exec(hash) ?? [];
     if (step === undefined && view === undefined) return null;
     if (see.lecture !== (view !== undefined)) lecture(!see.lecture);
     see.base = base === undefined ? see.base : clamp(Number(base) - data.first);
     return clamp(Number(step ?? 0) - data.first);
   }
-  window.addEventListener('hashchange', () => {
-    const step = linked();
+  window.addEventListener('hashchange', (event) => {
+    // Not `location`: `go` may have written the previous step there since.
+    const step = linked(new URL(event.newURL).hash);
     if (step !== null) go(step);
   });
 
@@ -176,5 +177,5 @@
   look(data.steps[data.opening].node ?? 0);
   see.step = data.opening;
   if ($('other')) unfilter();
-  go(linked() ?? data.opening);
+  go(linked(location.hash) ?? data.opening);
 })();
