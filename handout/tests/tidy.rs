@@ -257,6 +257,25 @@ fn has_tests(source: &str) -> bool {
 }
 
 #[test]
+fn git_keeps_the_line_ends_of_a_handouts_vendored_files_only() {
+    let copy = tempfile::tempdir().unwrap();
+    fs::copy(root().join("handout/template/.gitattributes"), copy.path().join(".gitattributes")).unwrap();
+    let git = |args: &[&str]| {
+        let output = std::process::Command::new("git").args(args).current_dir(&copy).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        output.stdout
+    };
+    git(&["init"]);
+
+    for (folder, expected) in [("vendor/a-1.0.0", "line\r\n"), ("labs/raft", "line\n")] {
+        fs::create_dir_all(copy.path().join(folder)).unwrap();
+        fs::write(copy.path().join(folder).join("run.bat"), "line\r\n").unwrap();
+        git(&["add", folder]);
+        assert_eq!(git(&["show", &format!(":{folder}/run.bat")]), expected.as_bytes(), "{folder}");
+    }
+}
+
+#[test]
 fn markers_of_solutions_are_in_pairs() {
     for (path, text) in all(".rs").into_iter().filter(|(path, _)| path.starts_with(root().join("labs"))) {
         let mut open = false;
