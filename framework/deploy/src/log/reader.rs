@@ -72,7 +72,7 @@ impl LogReader {
     }
 
     /// The first record.
-    pub(crate) fn header(&self) -> &Header {
+    pub fn header(&self) -> &Header {
         &self.header
     }
 

@@ -76,7 +76,7 @@ impl LogWriter {
     /// # Errors
     ///
     /// When the system could not save it.
-    pub(crate) fn sync(&mut self) -> Result<(), LogError> {
+    pub fn sync(&mut self) -> Result<(), LogError> {
         self.file.sync_data().map_err(LogError::io("save", &self.path))
     }
 
