@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use paxos::{ErasedDesign, Handout, Reconfigurable};
+use paxos::{Installed, Reconfigurable};
 use paxoskit::guided;
 use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
@@ -19,12 +19,13 @@ mod runs;
 #[path = "members/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
+pub fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("members", "paxos", "Lab 3, part 3: the members of a Paxos group change")
         .hint("\"The rules\" in labs/paxos/docs/members.md");
     searches::<D>(runs::<D>(part))

@@ -14,17 +14,18 @@ use clientserver::{
 };
 use framework::testing::predicate::{clients_done, none_decided, results_ok};
 use framework::testing::{CommandParser, Outcome, Predicate, Workload};
-use raft::{CLIENT_RETRY, Design, ErasedDesign, Handout};
+use raft::{Design, Installed};
 use raftkit::{C1, LONG, S1, Setup};
 use runner::{Check, Network, Run};
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, check};
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     Part::new("part1", "raft", "Part 1: one server, exactly once")
         .hint("section 8 of the Raft paper, its first three paragraphs, and labs/raft/docs/part1.md")
         .test(
@@ -169,9 +170,10 @@ fn t02<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
     run.run_for(Duration::from_secs(1))?;
     let done = run.inspect(|view| view.worker(C1).map_or(0, |worker| worker.result_count()));
     run.network(|network| network.network(false));
-    run.run_for(CLIENT_RETRY)?;
+    let retry = D::default().timeouts().client_retry;
+    run.run_for(retry)?;
     let before = run.traffic().sent_by(C1).sent;
-    let time = 50 * CLIENT_RETRY;
+    let time = 50 * retry;
     run.run_for(time)?;
     let sent = run.traffic().sent_by(C1).sent - before;
     check!(

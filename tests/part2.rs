@@ -8,10 +8,10 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use framework::testing::{Outcome, Predicate, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode, View};
 use raft::predicates::{leads, leads_after, some_leader, some_leader_after, term_above, voted};
-use raft::{Design, ErasedDesign, Handout, Inspect, Role, server_addresses};
+use raft::{Design, Inspect, Installed, Role, server_addresses};
 use raftkit::scene::terms;
 use raftkit::{
     Elected, GUIDED_CLAIM, S1, S2, S3, S4, S5, Setup, WITHOUT_SCENARIO, alone, elect, electing, guided,
@@ -21,12 +21,13 @@ use runner::{Network, Run, Traffic};
 use search::State;
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, check};
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     Part::new("part2", "raft", "Part 2: leader election")
         .hint("sections 5.1 and 5.2 of the Raft paper, Figure 2 (RequestVote RPC, Rules for Servers), and labs/raft/docs/part2.md")
         .section("In a simulated network")
@@ -201,7 +202,7 @@ fn without(servers: &[Address], cut: &[Address]) -> Vec<Address> {
 }
 
 /// Lets time pass in which nothing should happen: the leader and its term must not change.
-fn stays<N: Node + Inspect>(run: &mut Run, elected: Elected, time: Duration) -> Result<(), Failed> {
+fn stays<N: TestNode + Inspect>(run: &mut Run, elected: Elected, time: Duration) -> Result<(), Failed> {
     run.run_for(time)?;
     let now = run.inspect(leaders::<N>);
     check!(
@@ -224,7 +225,7 @@ fn describe(leaders: &[Elected]) -> String {
 }
 
 /// Checks that no server is leader in a term after `term`.
-fn check_no_leader_after<N: Node + Inspect>(run: &Run, term: u64, what: &str) -> Result<(), Failed> {
+fn check_no_leader_after<N: TestNode + Inspect>(run: &Run, term: u64, what: &str) -> Result<(), Failed> {
     let later: Vec<_> = run.inspect(leaders::<N>).into_iter().filter(|elected| elected.term > term).collect();
     check!(later.is_empty(), "{what}, but {}", describe(&later));
     Ok(())
@@ -376,7 +377,7 @@ fn t07<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
 }
 
 /// The highest term of any server.
-fn highest_term<N: Node + Inspect>(state: &State) -> u64 {
+fn highest_term<N: TestNode + Inspect>(state: &State) -> u64 {
     state.view().nodes::<N>().map(|(_, node)| node.current_term()).max().unwrap_or_default()
 }
 
@@ -524,7 +525,7 @@ fn t11<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
 }
 
 /// No server is leader in a term after `term`.
-fn no_leader_after<N: Node + Inspect>(term: u64) -> Predicate {
+fn no_leader_after<N: TestNode + Inspect>(term: u64) -> Predicate {
     Predicate::for_each("a minority elects no leader", move |server, node: &N| {
         if node.role() != Role::Leader || node.current_term() <= term {
             return Outcome::holds();
@@ -618,7 +619,7 @@ fn t13<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
 }
 
 /// `server` is candidate in a term after `term`.
-fn stands_after<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
+fn stands_after<N: TestNode + Inspect>(server: Address, term: u64) -> Predicate {
     let later = Predicate::holds(format!("{server} is in a term after {term}"), move |view: &View<'_>| {
         view.node::<N>(server).is_some_and(|node| node.current_term() > term)
     });
@@ -627,7 +628,7 @@ fn stands_after<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
 }
 
 /// No server is leader, because all votes are old.
-fn no_leader_yet<N: Node + Inspect>() -> Predicate {
+fn no_leader_yet<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("stale votes do not elect a leader", |server, node: &N| {
         if node.role() != Role::Leader {
             return Outcome::holds();
@@ -662,7 +663,7 @@ fn t14<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
 }
 
 /// A server has this role.
-fn role_is<N: Node + Inspect>(server: Address, role: Role) -> Predicate {
+fn role_is<N: TestNode + Inspect>(server: Address, role: Role) -> Predicate {
     Predicate::new(format!("{server} is {role:?}"), move |view| match view.node::<N>(server) {
         Some(node) if node.role() == role => Outcome::holds(),
         Some(node) => {

@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, ErasedDesign, Handout};
+use raft::{Design, Installed};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -21,12 +21,13 @@ mod runs;
 #[path = "part3/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("part3", "raft", "Part 3: replication and commit")
         .hint("Figure 2, AppendEntries RPC and Rules for Servers, sections 5.3 and 5.4 of the Raft paper, and labs/raft/docs/part3.md");
     searches::<D>(runs::<D>(part))

@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, ErasedDesign, Handout};
+use raft::{Design, Installed};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -14,12 +14,13 @@ mod runs;
 #[path = "part4/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("part4", "raft", "Part 4: crashes and restarts").hint(
         "Figure 2, \"Persistent state on all servers\", and section 5.5 of the Raft paper, and labs/raft/docs/part4.md",
     );

@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, ErasedDesign, Handout};
+use raft::{Design, Installed};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -15,12 +15,13 @@ mod runs;
 #[path = "part5/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("part5", "raft", "Part 5: snapshots")
         .hint("section 7 and Figure 13 of the Raft paper, and labs/raft/docs/part5.md");
     searches::<D>(runs::<D>(part))

@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use raft::{Design, ErasedDesign, Handout, Options};
+use raft::{Design, Installed, Options};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -14,8 +14,9 @@ mod runs;
 #[path = "part6/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The options of all servers of this part.
@@ -24,7 +25,7 @@ fn options() -> Options {
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("part6", "raft", "Part 6: reads that are not in the log").hint(
         "section 8 of the Raft paper, section 6.4 of Ongaro's dissertation, and labs/raft/docs/part6.md",
     );

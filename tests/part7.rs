@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use raft::{ErasedDesign, Handout, Options, Reconfigurable};
+use raft::{Installed, Options, Reconfigurable};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -16,8 +16,9 @@ mod transfer;
 #[path = "part7/votes.rs"]
 mod votes;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The options of all servers of this part.
@@ -26,7 +27,7 @@ fn options() -> Options {
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
+pub fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("part7", "raft", "Part 7: pre-vote, check-quorum, transfer")
         .hint("sections 3.10, 4.2.3, 6.2 and 9.6 of Ongaro's dissertation, and labs/raft/docs/part7.md");
     transfers::<D>(votes::<D>(runs::<D>(part)))

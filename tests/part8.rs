@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use raft::{ErasedDesign, Handout, Reconfigurable};
+use raft::{Installed, Reconfigurable};
 use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
@@ -35,12 +35,13 @@ const SNAPSHOTS: &str = "snapshots (part 5)";
 const CHECK_QUORUM: &str = "check-quorum (part 7)";
 const TRANSFER: &str = "leadership transfer (part 7)";
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
+pub fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("part8", "raft", "Part 8: members change by joint consensus")
         .hint("section 6 of the Raft paper, chapter 4 of Ongaro's dissertation, and labs/raft/docs/part8.md");
     logs::<D>(handovers::<D>(majorities::<D>(small::<D>(runs::<D>(part)))))

@@ -6,7 +6,7 @@
 
 use std::process::ExitCode;
 
-use paxos::{Design, ErasedDesign, Handout};
+use paxos::{Design, Installed};
 use paxoskit::guided;
 use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
@@ -20,12 +20,13 @@ mod runs;
 #[path = "paxos/searches.rs"]
 mod searches;
 
-fn main() -> ExitCode {
-    testkit::main(part::<ErasedDesign<Handout>>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("paxos", "paxos", "Lab 3: a key-value store replicated by Paxos")
         .hint("\"In this order\" in labs/paxos/docs/paxos.md");
     crashes::<D>(searches::<D>(unreliable_runs::<D>(runs::<D>(part))))

@@ -8,7 +8,7 @@ use std::time::Duration;
 use framework::Address;
 use framework::testing::{Predicate, System};
 use paxos::synod::{
-    Decides as _, Design, Handout, acceptor, decided, guidance, has_accepted, has_decided, invariants,
+    Decides as _, Design, Installed, acceptor, decided, guidance, has_accepted, has_decided, invariants,
     promises_hide_nothing, proposer, rules, someone_decided, system,
 };
 use runner::{Network, Run};
@@ -16,12 +16,13 @@ use search::State;
 use storekit::{LONG, WITHOUT_SCENARIO, counted, only};
 use testkit::{Drawn, Failed, Part, Reached, RunTest, SearchTest, Starts, Test, check};
 
-fn main() -> ExitCode {
-    testkit::main(part::<Handout>())
+/// Runs the suite on the installed solution.
+pub fn main() -> ExitCode {
+    testkit::main(part::<Installed>())
 }
 
 /// The suite, for any design.
-pub(crate) fn part<D: Design + Default>() -> Part {
+pub fn part<D: Design + Default>() -> Part {
     let part = Part::new("synod", "paxos", "Lab 3, part 1: agreement on one value")
         .hint("labs/paxos/docs/synod.md, and section 2.2 of Lamport, \"Paxos Made Simple\"");
     let claim = "Generated systems are safe under random faults, and proposers decide once the faults end";

@@ -61,7 +61,7 @@ impl<M, T> Context<M, T> {
     #[track_caller]
     pub fn send(&mut self, to: Address, message: M) {
         calls::note(Call::Send(to));
-        self.record(Effect::Send { to, message });
+        self.effects.push(Effect::Send { to, message });
     }
 
     /// Sends a copy of `message` to each of `to`. That includes this node if it is listed, so filter it out to reach only the others:
@@ -102,7 +102,7 @@ impl<M, T> Context<M, T> {
     #[track_caller]
     pub fn set_timer(&mut self, timer: T, length: impl Into<TimerLength>) {
         calls::note(Call::SetTimer);
-        self.record(Effect::SetTimer { timer, length: length.into() });
+        self.effects.push(Effect::SetTimer { timer, length: length.into() });
     }
 
     /// Sets a *lease*: a timer that expires after at most `length` on this node's clock. Once it is overdue, the node handles the
@@ -145,7 +145,7 @@ impl<M, T> Context<M, T> {
     /// Cancels all pending timers, leases and waits that equal `timer`, whatever their lengths, including those that this handler has
     /// set so far.
     pub fn cancel_timer(&mut self, timer: T) {
-        self.record(Effect::SetTimer { timer, length: TimerLength::CANCEL });
+        self.effects.push(Effect::SetTimer { timer, length: TimerLength::CANCEL });
     }
 
     /// [Cancels](Self::cancel_timer) a timer and [sets](Self::set_timer) it again.
@@ -180,7 +180,7 @@ impl<M, T> Context<M, T> {
     #[track_caller]
     pub fn persist<D: Data>(&mut self, state: D) {
         calls::note(Call::Persist);
-        self.record(Effect::Persist(Payload::late(state)));
+        self.effects.push(Effect::Persist(Payload::late(state)));
     }
 
     /// Runs handlers of a node inside this one, which has other message and timer types: its messages and timers are
@@ -215,7 +215,7 @@ impl<M, T> Context<M, T> {
         let mut inner = Context::new(self.address);
         let result = run(&mut inner);
         for effect in inner.effects {
-            self.record(match effect {
+            self.effects.push(match effect {
                 Effect::Send { to, message } => Effect::Send { to, message: (embedding.message)(message) },
                 Effect::SetTimer { timer, length } => {
                     let is_fixed = length.is_cancel() || length.timed().is_some();
@@ -226,12 +226,6 @@ impl<M, T> Context<M, T> {
             });
         }
         result
-    }
-
-    fn record(&mut self, effect: Effect<M, T>) {
-        // `push` would give a lab a shared instance of `RawVec::grow_one` that changes with its messages. Every function in the suites
-        // that pushes to any vector would then be compiled again.
-        self.effects.extend([effect]);
     }
 
     /// The effects so far, in order.

@@ -18,7 +18,7 @@ pub struct EncodeError {
 }
 
 impl EncodeError {
-    pub(crate) fn new<T: ?Sized>(cause: &SerializerError<impl Sized, Infallible>) -> Self {
+    fn new<T: ?Sized>(cause: &SerializerError<BufferFull, Infallible>) -> Self {
         let cause = match cause {
             SerializerError::SeqLengthUnknown => "the length of a sequence must be known",
             _ => "its `Serialize` has failed",
@@ -41,6 +41,11 @@ pub struct DecodeError {
 impl DecodeError {
     pub(crate) fn new<T: ?Sized>(len: usize, cause: impl Into<String>) -> Self {
         Self { type_name: short_type_name::<T>(), len, cause: cause.into(), asks_format: false }
+    }
+
+    pub(crate) fn left_over(type_name: &'static str, all: &[u8], rest: &[u8]) -> Self {
+        let cause = format!("{} bytes are left over", rest.len());
+        Self { type_name, len: all.len(), cause, asks_format: false }
     }
 
     /// Postcard's own messages are only the names of its variants.
@@ -74,44 +79,20 @@ impl DecodeError {
 ///
 /// When the type's `Serialize` does something the format cannot express, such as `#[serde(flatten)]`.
 pub fn encode_into<T: Serialize>(value: &T, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-    let so_far = std::mem::take(out);
-    *out = postcard::serialize_with_flavor(value, Appended(so_far))
-        .map_err(|error| EncodeError::new::<T>(&error))?;
+    let output = Output { bytes: std::mem::take(out), limit: usize::MAX, excess: Excess::Kept(|_| {}) };
+    *out = write(value, output)?;
     Ok(())
 }
 
-/// A vector to which bytes are appended slice by slice. (`postcard::to_extend` appends them one by one.)
-struct Appended(Vec<u8>);
-
-/// Most slices are varints of one byte, for which a call of `memcpy` costs more than the copy.
-#[inline]
-fn append(out: &mut Vec<u8>, data: &[u8]) {
-    match data {
-        [byte] => out.push(*byte),
-        _ => out.extend_from_slice(data),
-    }
+/// The one function that serializes. Each further type of output would compile the encoders of a lab's types again.
+#[inline(never)]
+fn write<T: Serialize>(value: &T, output: Output<'_>) -> Result<Vec<u8>, EncodeError> {
+    postcard::serialize_with_flavor(value, output).map_err(|error| EncodeError::new::<T>(&error))
 }
 
-impl Flavor for Appended {
-    type Output = Vec<u8>;
-    type PushError = Infallible;
-    type FinalizeError = Infallible;
-
-    #[inline]
-    fn try_extend(&mut self, data: &[u8]) -> Result<(), Infallible> {
-        append(&mut self.0, data);
-        Ok(())
-    }
-
-    #[inline]
-    fn try_push(&mut self, data: u8) -> Result<(), Infallible> {
-        self.0.push(data);
-        Ok(())
-    }
-
-    fn finalize(self) -> Result<Vec<u8>, Infallible> {
-        Ok(self.0)
-    }
+/// As [`encode`], and calls `note` with the number of bytes so far after each write.
+pub(crate) fn encode_counting<T: Serialize>(value: &T, note: fn(usize)) -> Result<Vec<u8>, EncodeError> {
+    write(value, Output { bytes: Vec::new(), limit: 0, excess: Excess::Kept(note) })
 }
 
 /// The canonical bytes of `value`; see [`encode_into`].
@@ -139,56 +120,75 @@ pub(crate) fn encode_chunks<T: Serialize>(
         is_stopped = !sink(chunk);
         !is_stopped
     };
-    match postcard::serialize_with_flavor(value, Chunked { chunk: Vec::with_capacity(32), size, sink }) {
+    match write(value, Output { bytes: Vec::with_capacity(32), limit: size, excess: Excess::Streamed(sink) })
+    {
         _ if is_stopped => Ok(None),
-        last => last.map(Some).map_err(|error| EncodeError::new::<T>(&error)),
+        last => last.map(Some),
     }
 }
 
-/// An output that holds at most `size` bytes.
-struct Chunked<'a> {
-    chunk: Vec<u8>,
-    size: usize,
-    sink: Sink<'a>,
+/// A vector to which bytes are appended slice by slice. (`postcard::to_extend` appends them one by one.)
+struct Output<'a> {
+    bytes: Vec<u8>,
+    limit: usize,
+    excess: Excess<'a>,
 }
 
-impl Chunked<'_> {
-    #[cold]
+/// What happens to a write beyond the limit of an [`Output`].
+enum Excess<'a> {
+    /// It is appended, and the function learns the new length.
+    Kept(fn(usize)),
+    /// The sink gets each full chunk.
+    Streamed(Sink<'a>),
+}
+
+impl Output<'_> {
+    #[inline(never)]
     fn overflow(&mut self, mut data: &[u8]) -> Result<(), BufferFull> {
-        while let Some((fits, rest @ [_, ..])) = data.split_at_checked(self.size - self.chunk.len()) {
-            self.chunk.extend_from_slice(fits);
-            if !(self.sink)(&self.chunk) {
+        let sink = match &mut self.excess {
+            Excess::Streamed(sink) => sink,
+            Excess::Kept(note) => {
+                self.bytes.extend_from_slice(data);
+                note(self.bytes.len());
+                return Ok(());
+            }
+        };
+
+        while let Some((fits, rest @ [_, ..])) = data.split_at_checked(self.limit - self.bytes.len()) {
+            self.bytes.extend_from_slice(fits);
+            if !sink(&self.bytes) {
                 return Err(BufferFull);
             }
-            self.chunk.clear();
+            self.bytes.clear();
             data = rest;
         }
-        self.chunk.extend_from_slice(data);
+        self.bytes.extend_from_slice(data);
         Ok(())
     }
 }
 
-impl Flavor for Chunked<'_> {
+// These are not inline, or a lab's crate would optimize them again for each field.
+impl Flavor for Output<'_> {
     type Output = Vec<u8>;
     type PushError = BufferFull;
     type FinalizeError = Infallible;
 
-    #[inline]
     fn try_extend(&mut self, data: &[u8]) -> Result<(), BufferFull> {
-        if self.chunk.len() + data.len() > self.size {
-            return self.overflow(data);
+        match data {
+            _ if self.bytes.len() + data.len() > self.limit => return self.overflow(data),
+            // Most slices are varints of one byte, for which a call of `memcpy` costs more than the copy.
+            [byte] => self.bytes.push(*byte),
+            _ => self.bytes.extend_from_slice(data),
         }
-        append(&mut self.chunk, data);
         Ok(())
     }
 
-    #[inline]
     fn try_push(&mut self, data: u8) -> Result<(), BufferFull> {
         self.try_extend(&[data])
     }
 
     fn finalize(self) -> Result<Vec<u8>, Infallible> {
-        Ok(self.chunk)
+        Ok(self.bytes)
     }
 }
 
@@ -198,17 +198,29 @@ impl Flavor for Chunked<'_> {
 ///
 /// When the bytes are not those of a `T`.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
+    let mut rest = bytes;
+    let value = decode_next(&mut rest)?;
+    if !rest.is_empty() {
+        return Err(DecodeError::left_over(short_type_name::<T>(), bytes, rest));
+    }
+    Ok(value)
+}
+
+/// Decodes a value from the start of `bytes`, and leaves the rest there.
+#[inline(never)]
+pub(crate) fn decode_next<T: DeserializeOwned>(bytes: &mut &[u8]) -> Result<T, DecodeError> {
     let (value, rest) =
         postcard::take_from_bytes(bytes).map_err(|cause| DecodeError::of::<T>(bytes.len(), &cause))?;
-    if !rest.is_empty() {
-        return Err(DecodeError::new::<T>(bytes.len(), format!("{} bytes are left over", rest.len())));
-    }
+    *bytes = rest;
     Ok(value)
 }
 
 /// The name of a type without the path to it: `Server` of `raft::server::Server`.
 pub(crate) fn short_type_name<T: ?Sized>() -> &'static str {
-    let full = std::any::type_name::<T>();
+    without_path(std::any::type_name::<T>())
+}
+
+fn without_path(full: &'static str) -> &'static str {
     let head = full.find('<').map_or(full, |generic| &full[..generic]);
     head.rfind("::").map_or(head, |colons| &head[colons + 2..])
 }

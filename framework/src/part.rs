@@ -3,13 +3,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::fmt;
 use std::hash::{BuildHasherDefault, Hasher};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use postcard::ser_flavors::Flavor;
 use serde::ser::SerializeSeq;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -284,6 +282,14 @@ impl DurableEncoder {
     }
 
     pub(crate) fn encode_value<T: Serialize>(&mut self, value: &T) -> Result<Vec<DurablePiece>, EncodeError> {
+        self.separate(&|| encoding::encode_counting(value, |len| WRITTEN.set(len)))
+    }
+
+    /// Takes a function that encodes the state, so that this one is compiled once for all types.
+    fn separate(
+        &mut self,
+        encode: &dyn Fn() -> Result<Vec<u8>, EncodeError>,
+    ) -> Result<Vec<DurablePiece>, EncodeError> {
         if !self.complete {
             self.parts.clear();
             self.places.clear();
@@ -294,9 +300,9 @@ impl DurableEncoder {
         self.round += 1;
         self.found.clear();
         let separating = Separating::begin(self);
-        let rest = postcard::serialize_with_flavor(value, Measured(Vec::new()));
+        let rest = encode();
         drop(separating);
-        let rest = rest.map_err(|error| EncodeError::new::<T>(&error))?;
+        let rest = rest?;
         if self.present < self.parts.len() {
             let round = self.round;
             self.parts.retain(|part| part.round == round);
@@ -478,29 +484,6 @@ impl Drop for Separating<'_> {
     fn drop(&mut self) {
         SEPARATING.set(false);
         *self.0 = ENCODER.take();
-    }
-}
-
-/// An output that tells parts how many bytes were written before them.
-struct Measured(Vec<u8>);
-
-impl Flavor for Measured {
-    type Output = Vec<u8>;
-    type PushError = Infallible;
-    type FinalizeError = Infallible;
-
-    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
-        self.try_extend(&[byte])
-    }
-
-    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
-        self.0.extend_from_slice(bytes);
-        WRITTEN.set(self.0.len());
-        Ok(())
-    }
-
-    fn finalize(self) -> Result<Vec<u8>, Infallible> {
-        Ok(self.0)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Type-erased messages, timers and durable values, with their canonical bytes.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -222,6 +222,10 @@ impl Payload {
         Self(Arc::new(Typed { bytes: OnceLock::new(), residue: OnceLock::new(), value }))
     }
 
+    pub(crate) fn value_type(&self) -> TypeId {
+        self.0.any().type_id()
+    }
+
     /// The value, if it is a `T`.
     pub fn get<T: Data>(&self) -> Option<&T> {
         self.0.any().downcast_ref()
@@ -385,7 +389,7 @@ impl PartialEq for Payload {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
             || (self.bytes() == other.bytes()
-                && self.0.any().type_id() == other.0.any().type_id()
+                && self.value_type() == other.value_type()
                 && self.beyond_bytes() == other.beyond_bytes())
     }
 }
@@ -405,7 +409,7 @@ impl Ord for Payload {
         }
         self.bytes()
             .cmp(other.bytes())
-            .then_with(|| self.0.any().type_id().cmp(&other.0.any().type_id()))
+            .then_with(|| self.value_type().cmp(&other.value_type()))
             .then_with(|| self.beyond_bytes().cmp(&other.beyond_bytes()))
     }
 }

@@ -144,6 +144,7 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
         skeletons.remove(&path);
         left_out.insert(path, "unit tests of the tools stay".to_owned());
     }
+    undeclare_missing_suites(&mut tree, &left_out)?;
     manifest::edit(&mut tree)?;
     for (path, file) in &mut tree.0 {
         if let Some(choice) = Choice::of(path, &file.bytes) {
@@ -165,6 +166,30 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
     tree.0.insert(Handout::ORIGINALS.to_owned(), File { bytes: originals, executable: false });
     tree.add_text(Handout::FILE, description.to_json()?);
     Ok(NewHandout { tree, description, source, skeletons, left_out })
+}
+
+/// Removes the parts that were not selected from the library of a lab's suites. It declares each in a `#[path]` and the line after it.
+fn undeclare_missing_suites(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Result<()> {
+    let is_library = |path: &&String| path.starts_with("tests/") && path.ends_with("/src/lib.rs");
+    for library in Vec::from_iter(tree.0.keys().filter(is_library).cloned()) {
+        let is_missing = |line: &str| {
+            let path = line.strip_prefix("#[path = \"").and_then(|rest| rest.trim_end().strip_suffix("\"]"));
+            let file = path.and_then(|path| manifest::normal(&format!("{library}/../{path}")));
+            file.is_some_and(|file| left_out.contains_key(&file))
+        };
+
+        let mut lines = tree.text(&library)?.split_inclusive('\n');
+        let mut kept = String::new();
+        while let Some(line) = lines.next() {
+            if is_missing(line) {
+                lines.next();
+            } else {
+                kept.push_str(line);
+            }
+        }
+        tree.add_text(&library, kept);
+    }
+    Ok(())
 }
 
 /// Like [`build`], but refuses a handout that would give a secret away.

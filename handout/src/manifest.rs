@@ -165,11 +165,13 @@ fn edit_package(
             let source = target_source(package, target, folder);
             let there = source.as_ref().is_some_and(|source| tree.0.contains_key(source));
             if let Some(source) = source.filter(|_| there) {
-                // The modules of `tests/part3.rs` are in `tests/part3/`.
-                let below = format!("{}/", source.trim_end_matches(".rs").trim_end_matches("/main"));
-                sources.extend(
-                    tree.0.keys().filter(|file| file.starts_with(&below) && file.ends_with(".rs")).cloned(),
-                );
+                // A suite consists of `tests/part3.rs` and of `tests/part3/`, whichever has its `main`.
+                let suite = source.trim_end_matches(".rs").trim_end_matches("/main");
+                let belongs = |file: &&String| {
+                    let rest = file.strip_prefix(suite).filter(|rest| rest.ends_with(".rs"));
+                    rest.is_some_and(|rest| rest == ".rs" || rest.starts_with('/'))
+                };
+                sources.extend(tree.0.keys().filter(belongs).cloned());
                 sources.insert(source);
             }
             there
@@ -274,7 +276,7 @@ pub(crate) struct Suite {
     pub(crate) package: String,
     /// Its folder: `labs/raft`.
     pub(crate) folder: String,
-    /// Its source: `tests/part3.rs`.
+    /// The source with its `main`: `tests/pingpong.rs` or `tests/part3/main.rs`.
     pub(crate) source: String,
     /// Whether it is graded only if it is named.
     pub(crate) is_optional: bool,

@@ -7,7 +7,7 @@ use framework::Address;
 use framework::testing::Predicate;
 use framework::testing::predicate::results_ok;
 use paxos::predicates::decide_next;
-use paxos::{CLIENT_RETRY, Inspect, MEMBERS, Reconfigurable};
+use paxos::{Inspect, MEMBERS, Reconfigurable};
 use paxoskit::{Setup, agree};
 use runner::{Check, Nemesis, Network};
 use storekit::{C1, LONG, S1, S2, S3, S4, S5, S6, Talk};
@@ -150,15 +150,16 @@ pub(crate) fn removed_are_quiet<D: Reconfigurable + Default>(test: &mut RunTest)
     talk.append(1, "b")?;
     talk.heal();
     talk.pass(Duration::from_secs(20))?;
+    let retry = D::default().client_retry();
     for _ in 0..50 {
         talk.pass(Duration::from_millis(100))?;
         let since = talk.run.now();
         talk.append(1, "c")?;
         let took = talk.run.now() - since;
         check!(
-            took < CLIENT_RETRY,
+            took < retry,
             "a command took {took:?}, although server4 and server5 left the group over 20 s ago; its client should have the response before \
-             `CLIENT_RETRY`, {CLIENT_RETRY:?}"
+             `CLIENT_RETRY`, {retry:?}"
         );
     }
     late_ballots::<D>(test)

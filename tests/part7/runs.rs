@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use clientserver::{Appends, KvCommand, append_same_key_workload};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::TestNode;
 use raft::{AdminCommand, AdminResponse, Design, Inspect, Options, Reconfigurable, server_addresses};
 use raftkit::{Elected, LONG, Setup, Talk, leaders, logs_agree, without};
 use runner::{Check, Interactive, Network, Run};
@@ -26,7 +27,7 @@ fn talk<D: Design + Default>(
 }
 
 /// The present leader, in the latest term.
-fn leader_of<N: Node + Inspect>(run: &Run) -> Result<Elected, Failed> {
+fn leader_of<N: TestNode + Inspect>(run: &Run) -> Result<Elected, Failed> {
     let newest = run.inspect(leaders::<N>).into_iter().max_by_key(|found| found.term);
     newest.ok_or_else(|| Failed::because("no server is leader"))
 }

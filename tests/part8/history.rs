@@ -2,9 +2,9 @@
 //! administrators.
 
 use clientserver::{append_same_key_workload, appends_linearizable};
+use framework::Address;
 use framework::testing::predicate::{client_done, client_has_results, clients_done};
-use framework::testing::{Outcome, Predicate, StepPredicate};
-use framework::{Address, Node};
+use framework::testing::{Outcome, Predicate, StepPredicate, TestNode};
 use raft::predicates::{committed, has_command, leads};
 use raft::{AdminResponse, Configuration, Inspect, Options, Reconfigurable, Role};
 use raftkit::{
@@ -135,7 +135,7 @@ pub(crate) fn crashes_in_between<D: Reconfigurable + Default>(
 }
 
 /// `server` has a snapshot and no joint configuration.
-fn snapshot_replaced<N: Node + Inspect>(server: Address) -> Predicate {
+fn snapshot_replaced<N: TestNode + Inspect>(server: Address) -> Predicate {
     about(server, format!("a snapshot has replaced what {server} had"), |node: &N| {
         node.snapshot().is_some() && node.configuration().is_some_and(|used| !used.is_joint())
     })
@@ -272,7 +272,7 @@ fn a_committed_joint_is_no_result<D: Reconfigurable + Default>(
 
 /// Reaches a goal that needs a snapshot of `server1`, which leads. A design may wait for further entries before it makes one, so `client2`
 /// supplies them if necessary.
-fn after_compaction<N: Node + Inspect>(
+fn after_compaction<N: TestNode + Inspect>(
     script: &mut Script<'_, N>,
     name: &str,
     nodes: &[Address],
@@ -290,7 +290,7 @@ fn after_compaction<N: Node + Inspect>(
 }
 
 /// A leader that forgets its configuration repeats the change forever, and the search for the snapshot would spend its whole budget.
-fn leaders_keep_a_configuration<N: Node + Inspect>() -> StepPredicate {
+fn leaders_keep_a_configuration<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("compaction keeps the configuration", |server, before: &N, after: &N, _| {
         let has_compacted = after.role() == Role::Leader && after.first_index() > before.first_index();
         match (before.configuration(), after.configuration()) {
@@ -308,7 +308,7 @@ fn is_down(server: Address) -> Predicate {
 }
 
 /// The snapshot of `server` names `learner` as a learner.
-fn has_snapshot_with_learner<N: Node + Inspect>(server: Address, learner: Address) -> Predicate {
+fn has_snapshot_with_learner<N: TestNode + Inspect>(server: Address, learner: Address) -> Predicate {
     about(server, format!("the snapshot of {server} has the learner {learner}"), move |node: &N| {
         let configuration = node.snapshot().and_then(|snapshot| snapshot.configuration);
         configuration.is_some_and(|configuration| configuration.learners.contains(&learner))
@@ -387,7 +387,7 @@ pub(crate) fn one_change_at_a_time<D: Reconfigurable + Default>(
 }
 
 /// The next leader finds the first change in its log, and the second waits there, too.
-fn a_change_that_is_found<N: Node + Inspect>(
+fn a_change_that_is_found<N: TestNode + Inspect>(
     script: &mut Script<'_, N>,
     first: &Configuration,
     entered: &Reached,
@@ -434,7 +434,7 @@ fn requests_once<D: Reconfigurable + Default>(
 
 /// Answers to administrators are true: a change is done when C_new is committed, and a reported configuration is
 /// committed and not joint.
-fn told_the_truth<N: Node + Inspect>(bootstrap: &[Address]) -> Predicate {
+fn told_the_truth<N: TestNode + Inspect>(bootstrap: &[Address]) -> Predicate {
     let bootstrap = settled(bootstrap);
     Predicate::new("administrators receive committed configurations", move |view| {
         for worker in view.workers() {
@@ -589,14 +589,14 @@ fn diverge<D: Reconfigurable + Default>(
     )
 }
 
-fn commits_in_its_term<N: Node + Inspect>(server: Address) -> Predicate {
+fn commits_in_its_term<N: TestNode + Inspect>(server: Address) -> Predicate {
     about(server, "an entry of its term is committed", |node: &N| {
         node.entry(node.commit_index()).is_some_and(|entry| entry.term == node.current_term())
     })
 }
 
 /// server1 does not lead in a term after `term`.
-fn stays_first<N: Node + Inspect>(term: u64) -> Predicate {
+fn stays_first<N: TestNode + Inspect>(term: u64) -> Predicate {
     about(S1, format!("the term of server1 does not rise above {term}"), move |node: &N| {
         node.current_term() <= term
     })

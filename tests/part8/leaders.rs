@@ -1,8 +1,9 @@
 //! Leaders during a change: the one that finishes it, the one that leaves, and removed servers that must not disturb.
 
 use clientserver::appends_linearizable;
+use framework::Address;
+use framework::testing::TestNode;
 use framework::testing::predicate::client_done;
-use framework::{Address, Node};
 use raft::predicates::{has_command, leads, leads_after};
 use raft::{Configuration, Inspect, Options, Reconfigurable};
 use raftkit::{
@@ -190,7 +191,7 @@ fn a_removed_server<D: Reconfigurable + Default>(
 }
 
 /// `server1`, which a majority has just answered, begins a change, and then its timer fires: it still leads.
-fn a_change_deposes_nobody<N: Node + Inspect>(
+fn a_change_deposes_nobody<N: TestNode + Inspect>(
     script: &mut Script<'_, N>,
     change: &Configuration,
     led: &Reached,

@@ -9,7 +9,7 @@ use clientserver::{
 use framework::Address;
 use framework::testing::predicate::{clients_done, results_ok};
 use paxos::predicates::with_standstill;
-use paxos::{CLIENT_RETRY, Design, Inspect};
+use paxos::{Design, Inspect};
 use paxoskit::{Setup, agree};
 use runner::{Check, Nemesis, Network, Run};
 use storekit::{C1, LONG, Talk, linearizable, without};
@@ -75,7 +75,7 @@ pub(crate) fn progress_in_majority<D: Design + Default>(test: &mut RunTest) -> R
 }
 
 /// The servers with these numbers, and these clients, cut off from all others.
-fn split<C: framework::Client>(talk: &mut Talk<C>, servers: &[u16], clients: &[u16]) {
+fn split<C: framework::testing::TestClient>(talk: &mut Talk<C>, servers: &[u16], clients: &[u16]) {
     let cut: Vec<Address> = servers.iter().copied().map(Address::server).collect();
     let rest = without(&talk.servers, &cut);
     let inside: Vec<Address> = clients.iter().copied().map(Address::client).collect();
@@ -169,18 +169,20 @@ pub(crate) fn message_count<D: Design + Default>(test: &mut RunTest) -> Result<(
     // The limit of DSLabs.
     let most = 15 * 5 * COMMANDS + 2 * heartbeats;
     check!(sent <= most, "{COMMANDS} commands took {sent} messages; {most} are more than enough");
+
+    let retry = D::default().client_retry();
     for _ in 0..COMMANDS {
         talk.pass(Duration::from_millis(100))?;
         let since = talk.run.now();
         talk.append(1, "d")?;
         let took = talk.run.now() - since;
         check!(
-            took < CLIENT_RETRY,
+            took < retry,
             "a command took {took:?}, although no message was lost and no server was cut off; its client should have the response before \
-             `CLIENT_RETRY`, {CLIENT_RETRY:?}"
+             `CLIENT_RETRY`, {retry:?}"
         );
     }
-    steady_retries::<D>(&mut talk)
+    steady_retries::<D>(&mut talk, retry)
 }
 
 fn leader_stays<D: Design>(talk: &mut Talk<D::Client>) -> Result<(), Failed> {
@@ -201,12 +203,12 @@ fn leader_stays<D: Design>(talk: &mut Talk<D::Client>) -> Result<(), Failed> {
 }
 
 /// The timers of quick commands are still pending when the next one waits.
-fn steady_retries<D: Design>(talk: &mut Talk<D::Client>) -> Result<(), Failed> {
+fn steady_retries<D: Design>(talk: &mut Talk<D::Client>, retry: Duration) -> Result<(), Failed> {
     (0..100).try_for_each(|_| talk.append(1, "e"))?;
     talk.run.network(|network| network.network(false));
     talk.send(1, KvCommand::Get { key: "k".to_owned() })?;
-    talk.pass(CLIENT_RETRY)?;
-    let (before, time) = (talk.run.traffic().sent_by(C1).sent, 20 * CLIENT_RETRY);
+    talk.pass(retry)?;
+    let (before, time) = (talk.run.traffic().sent_by(C1).sent, 20 * retry);
     talk.pass(time)?;
     let sent = talk.run.traffic().sent_by(C1).sent - before;
     check!(

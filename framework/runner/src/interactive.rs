@@ -7,17 +7,17 @@ use std::time::Duration;
 
 use framework::testing::{
     AnyEffect, AnyNode, AnyResult, AnyWorker, ClientWorker, DecodeError, Effects, EncodeError, NextCommand,
-    Payload, Value, Workload, WrongResult, decode, encode_into, send_command,
+    Payload, TestClient, Value, Workload, WrongResult, decode, encode_into,
 };
-use framework::{Address, Client, Durable, TimerLength};
+use framework::{Address, Durable, TimerLength};
 
 /// A client that a test controls; [`Run::add_interactive`](crate::Run::add_interactive) makes it.
-pub struct Interactive<C: Client> {
+pub struct Interactive<C: TestClient> {
     address: Address,
     commands: Commands<C>,
 }
 
-impl<C: Client> Interactive<C> {
+impl<C: TestClient> Interactive<C> {
     pub(crate) fn new(address: Address) -> Self {
         Self { address, commands: Commands(Arc::default()) }
     }
@@ -38,7 +38,7 @@ impl<C: Client> Interactive<C> {
     }
 }
 
-impl<C: Client> fmt::Debug for Interactive<C> {
+impl<C: TestClient> fmt::Debug for Interactive<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Interactive({})", self.address)
     }
@@ -46,9 +46,9 @@ impl<C: Client> fmt::Debug for Interactive<C> {
 
 /// The commands that the test has sent so far. The list only grows, so command `i` never changes, and a replay finds it
 /// at the same place.
-struct Commands<C: Client>(Arc<Mutex<Vec<C::Command>>>);
+struct Commands<C: TestClient>(Arc<Mutex<Vec<C::Command>>>);
 
-impl<C: Client> Commands<C> {
+impl<C: TestClient> Commands<C> {
     fn lock(&self) -> std::sync::MutexGuard<'_, Vec<C::Command>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -58,7 +58,7 @@ impl<C: Client> Commands<C> {
     }
 }
 
-impl<C: Client> Clone for Commands<C> {
+impl<C: TestClient> Clone for Commands<C> {
     fn clone(&self) -> Self {
         Self(Arc::clone(&self.0))
     }
@@ -66,7 +66,7 @@ impl<C: Client> Clone for Commands<C> {
 
 /// A worker that sends its next command when the test says so. In the model it is a worker that may pause for any time
 /// before each command.
-struct InteractiveWorker<C: Client> {
+struct InteractiveWorker<C: TestClient> {
     client: C,
     commands: Commands<C>,
     results: Vec<C::Response>,
@@ -80,12 +80,12 @@ fn pause() -> Result<AnyEffect, EncodeError> {
     Ok(AnyEffect::SetTimer { timer: Payload::new(NextCommand)?, length })
 }
 
-impl<C: Client> InteractiveWorker<C> {
+impl<C: TestClient> InteractiveWorker<C> {
     /// Records the response to the outstanding command, if it is there.
     fn record(&mut self, effects: Effects) -> Effects {
         let mut effects = effects?;
         if self.sent > self.results.len()
-            && let Some(response) = self.client.response()
+            && let Some(response) = self.client.last_response()
         {
             self.results.push(response);
             effects.push(pause()?);
@@ -96,11 +96,11 @@ impl<C: Client> InteractiveWorker<C> {
     fn send_next(&mut self, address: Address) -> Effects {
         let Some(command) = self.commands.get(self.sent) else { return Ok(vec![pause()?]) };
         self.sent += 1;
-        send_command(&mut self.client, address, command)
+        self.client.invoke(address, command)
     }
 }
 
-impl<C: Client> AnyNode for InteractiveWorker<C> {
+impl<C: TestClient> AnyNode for InteractiveWorker<C> {
     fn boxed(&self) -> Box<dyn AnyNode> {
         Box::new(Self {
             client: self.client.clone(),
@@ -110,17 +110,20 @@ impl<C: Client> AnyNode for InteractiveWorker<C> {
         })
     }
     fn rebuild(&self, bytes: &[u8]) -> Result<Box<dyn AnyNode>, DecodeError> {
-        let (client, results, sent) = decode(bytes)?;
+        let mut rest = bytes;
+        let client = self.client.decode_next(&mut rest)?;
+        let (results, sent) = decode(rest)?;
         Ok(Box::new(Self { client, commands: self.commands.clone(), results, sent }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        encode_into(&(&self.client, &self.results, self.sent), out)
+        self.client.encode_into(out)?;
+        encode_into(&(&self.results, self.sent), out)
     }
     fn value(&self) -> Value {
         Value::Record {
             name: "InteractiveClient".to_owned(),
             fields: vec![
-                ("client".to_owned(), Value::of(&self.client)),
+                ("client".to_owned(), self.client.value()),
                 ("results".to_owned(), Value::of(&self.results)),
                 ("sent".to_owned(), Value::of(&self.sent)),
             ],
@@ -145,39 +148,42 @@ impl<C: Client> AnyNode for InteractiveWorker<C> {
         self.client.timer(bytes)
     }
     fn as_any(&self) -> &dyn Any {
+        self.client.as_any()
+    }
+    fn as_added(&self) -> &dyn Any {
         &self.client
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         Some(self)
     }
     fn may_choose(&self) -> bool {
-        C::CHOOSES
+        self.client.may_choose()
     }
     fn init(&mut self, address: Address) -> Effects {
-        let mut effects = AnyNode::init(&mut self.client, address)?;
+        let mut effects = self.client.init(address)?;
         effects.push(pause()?);
         Ok(effects)
     }
     fn on_message(&mut self, address: Address, from: Address, message: &Payload) -> Effects {
-        let effects = AnyNode::on_message(&mut self.client, address, from, message);
+        let effects = self.client.on_message(address, from, message);
         self.record(effects)
     }
     fn on_timer(&mut self, address: Address, timer: &Payload) -> Effects {
         let effects = if timer.get::<NextCommand>().is_some() {
             self.send_next(address)
         } else {
-            AnyNode::on_timer(&mut self.client, address, timer)
+            self.client.on_timer(address, timer)
         };
         self.record(effects)
     }
     fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
-        let mut effects = AnyNode::recover(&mut self.client, address, durable)?;
+        let mut effects = self.client.recover(address, durable)?;
         effects.push(pause()?);
         Ok(effects)
     }
 }
 
-impl<C: Client> AnyWorker for InteractiveWorker<C> {
+impl<C: TestClient> AnyWorker for InteractiveWorker<C> {
     fn result_count(&self) -> usize {
         self.results.len()
     }

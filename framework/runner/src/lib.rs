@@ -92,6 +92,7 @@ mod node;
 mod operations;
 mod patience;
 mod real_time;
+mod recorded_client;
 mod run;
 mod running;
 mod schedule;
@@ -112,6 +113,8 @@ pub use latency::Latency;
 pub use nemesis::Nemesis;
 pub use network::{Network, Scope};
 pub use operations::{End, Operation, Operations, Seen, Wait};
+#[doc(hidden)]
+pub use recorded_client::recorded_client;
 pub use run::Run;
 pub use running::{Observer, Running, RunningHandler};
 pub use schedule::{Action, Schedule};

@@ -5,7 +5,6 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::address::Address;
-use crate::client::Client;
 use crate::context::{Context, Durable, Effect};
 use crate::encoding::{self, DecodeError, EncodeError};
 use crate::model::action::Action;
@@ -64,14 +63,6 @@ pub(crate) fn erase<M: crate::Data, T: crate::Data>(
         .collect()
 }
 
-/// Gives a client a command.
-#[inline(never)]
-pub fn send_command<C: Client>(client: &mut C, own: Address, command: C::Command) -> Effects {
-    let mut ctx = Context::new(own);
-    client.send_command(command, &mut ctx);
-    erase(own, ctx.into_effects())
-}
-
 /// The effects of a handler, or the reason why they have no bytes.
 pub type Effects = Result<Vec<AnyEffect>, EncodeError>;
 
@@ -122,7 +113,7 @@ pub trait AnyNode: Send + Sync {
     fn timer(&self, bytes: &[u8]) -> Result<Payload, DecodeError>;
     /// The node itself, for downcasts; of a client worker, the client.
     fn as_any(&self) -> &dyn Any;
-    /// The same, except that an [erased](crate::testing::Erased) node stays erased.
+    /// The same, except that a [boxed](crate::testing::Boxed) node stays in its box.
     #[doc(hidden)]
     fn as_added(&self) -> &dyn Any {
         self.as_any()
@@ -225,11 +216,10 @@ impl fmt::Debug for Box<dyn AnyNode> {
 }
 
 /// Converts to the node's own message or timer type; the payload has another type only if the engine mixed up two labs.
-pub(crate) fn expect_payload<T: crate::Data>(payload: &Payload) -> T {
+fn expect_payload<T: crate::Data>(payload: &Payload) -> T {
     payload.to().expect("a system's nodes have one message and one timer type, checked when they are added")
 }
 
-// Methods that are never inlined are compiled once, with the lab, and other crates link to them.
 impl<N: Node> AnyNode for N {
     fn boxed(&self) -> Box<dyn AnyNode> {
         Box::new(self.clone())
@@ -237,11 +227,9 @@ impl<N: Node> AnyNode for N {
     fn rebuild(&self, bytes: &[u8]) -> Result<Box<dyn AnyNode>, DecodeError> {
         Ok(Box::new(encoding::decode::<N>(bytes)?))
     }
-    #[inline(never)]
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         encoding::encode_into(self, out)
     }
-    #[inline(never)]
     fn value(&self) -> Value {
         Value::of(self)
     }
@@ -251,19 +239,18 @@ impl<N: Node> AnyNode for N {
     fn type_name(&self) -> &'static str {
         encoding::short_type_name::<N>()
     }
-    #[inline(never)]
     fn speaks(&self) -> [(TypeId, &'static str); 2] {
-        speaks::<N>()
+        [
+            (TypeId::of::<N::Message>(), encoding::short_type_name::<N::Message>()),
+            (TypeId::of::<N::Timer>(), encoding::short_type_name::<N::Timer>()),
+        ]
     }
-    #[inline(never)]
     fn kinds(&self) -> [&'static [&'static str]; 2] {
-        kinds::<N>()
+        [variants::<N::Message>(), variants::<N::Timer>()]
     }
-    #[inline(never)]
     fn message(&self, bytes: &[u8]) -> Result<Payload, DecodeError> {
         Payload::decoded::<N::Message>(bytes)
     }
-    #[inline(never)]
     fn timer(&self, bytes: &[u8]) -> Result<Payload, DecodeError> {
         Payload::decoded::<N::Timer>(bytes)
     }
@@ -279,41 +266,24 @@ impl<N: Node> AnyNode for N {
     fn may_choose(&self) -> bool {
         N::CHOOSES
     }
-    #[inline(never)]
     fn init(&mut self, address: Address) -> Effects {
         let mut ctx = Context::new(address);
         Node::init(self, &mut ctx);
         erase(address, ctx.into_effects())
     }
-    #[inline(never)]
     fn on_message(&mut self, address: Address, from: Address, message: &Payload) -> Effects {
         let mut ctx = Context::new(address);
         Node::on_message(self, from, expect_payload(message), &mut ctx);
         erase(address, ctx.into_effects())
     }
-    #[inline(never)]
     fn on_timer(&mut self, address: Address, timer: &Payload) -> Effects {
         let mut ctx = Context::new(address);
         Node::on_timer(self, expect_payload(timer), &mut ctx);
         erase(address, ctx.into_effects())
     }
-    #[inline(never)]
     fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
         let mut ctx = Context::new(address);
         Node::recover(self, durable, &mut ctx);
         erase(address, ctx.into_effects())
     }
-}
-
-/// The message and timer types of `N`.
-pub(crate) fn speaks<N: Node>() -> [(TypeId, &'static str); 2] {
-    [
-        (TypeId::of::<N::Message>(), encoding::short_type_name::<N::Message>()),
-        (TypeId::of::<N::Timer>(), encoding::short_type_name::<N::Timer>()),
-    ]
-}
-
-/// The variants of the message and timer types of `N`.
-pub(crate) fn kinds<N: Node>() -> [&'static [&'static str]; 2] {
-    [variants::<N::Message>(), variants::<N::Timer>()]
 }

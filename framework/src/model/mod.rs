@@ -18,7 +18,6 @@ mod clocks;
 mod crash;
 mod delivery;
 mod enabled;
-pub(crate) mod erased;
 pub(crate) mod event;
 mod fault;
 pub mod guard;

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use crate::address::Address;
 use crate::model::any_node::AnyNode;
-use crate::node::Data;
 use crate::testing::asked::Asked;
 use crate::testing::observation::{Memory, Observation};
 use crate::testing::predicate::Outcome;
@@ -121,7 +120,10 @@ pub struct Guidance {
 impl Guidance {
     /// Replaces the derived shape of every `N`. This changes where the search looks, never whether a finding is real.
     #[must_use]
-    pub fn abstracting<N: Data>(mut self, describe: impl Fn(&N, &mut Shape) + Send + Sync + 'static) -> Self {
+    pub fn abstracting<N: 'static>(
+        mut self,
+        describe: impl Fn(&N, &mut Shape) + Send + Sync + 'static,
+    ) -> Self {
         self.abstractions.push(Arc::new(move |node| {
             let node = node.of_type()?;
             let mut shape = Shape { counters: Vec::with_capacity(USUAL_COUNTERS), ..Shape::default() };

@@ -4,9 +4,9 @@ use std::fmt::{self, Display};
 use std::io::Write as _;
 use std::sync::Arc;
 
+use crate::Address;
 use crate::model::AnyNode;
 use crate::testing::{Payload, View};
-use crate::{Address, Data};
 
 type Draw = dyn Fn(&dyn AnyNode) -> Option<Row> + Send + Sync;
 
@@ -36,7 +36,7 @@ pub struct Picture {
 
 impl Picture {
     /// Shows the nodes of one type.
-    pub fn of<N: Data>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
+    pub fn of<N: 'static>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
         Self {
             draw: Arc::new(move |node| node.of_type().map(&row)),
             legend: "",
@@ -47,7 +47,7 @@ impl Picture {
 
     /// Also shows the nodes of another type. Columns with the same name are shared.
     #[must_use]
-    pub fn and<N: Data>(self, row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
+    pub fn and<N: 'static>(self, row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
         let (first, second) = (self.draw, Self::of(row).draw);
         Self { draw: Arc::new(move |node| first(node).or_else(|| second(node))), ..self }
     }

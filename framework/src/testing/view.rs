@@ -327,7 +327,7 @@ impl<'a> View<'a> {
 
     /// The node at `address`, if it is an `N` and up: a node that is down has no fields. Of a client worker it is the
     /// client.
-    pub fn node<N: Data>(&self, address: Address) -> Option<&'a N> {
+    pub fn node<N: 'static>(&self, address: Address) -> Option<&'a N> {
         let i = self.index(address)?;
         let node = self.typed(i);
         if node.is_none() && !Question::Node(Type::of::<N>()).fits(self.source.node(i)) {
@@ -337,12 +337,12 @@ impl<'a> View<'a> {
     }
 
     /// All nodes that are an `N` and up, with their addresses.
-    pub fn nodes<N: Data>(&self) -> impl Iterator<Item = (Address, &'a N)> {
+    pub fn nodes<N: 'static>(&self) -> impl Iterator<Item = (Address, &'a N)> {
         (0..self.source.len()).filter_map(|i| self.typed(i).map(|node| (self.source.address(i), node)))
     }
 
     #[inline]
-    fn typed<N: Data>(&self, i: usize) -> Option<&'a N> {
+    fn typed<N: 'static>(&self, i: usize) -> Option<&'a N> {
         let (fields, is_up) = self.source.fields_of_node(i);
         // A node's type never changes, so a node of another type is not "read".
         let Some(node) = fields.downcast_ref().or_else(|| self.source.node(i).as_any().downcast_ref()) else {

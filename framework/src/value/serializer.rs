@@ -60,7 +60,12 @@ impl Collect {
     }
 
     fn item<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
-        let value = value.serialize(ToValue)?;
+        self.push_item(value.serialize(ToValue))
+    }
+
+    // This and `push_field` are not generic, so that a lab's crate does not compile them for each of its types.
+    fn push_item(&mut self, value: Result<Value, Error>) -> Result<(), Error> {
+        let value = value?;
         match self.kind {
             Kind::Record(_) => self.fields.push((self.fields.len().to_string(), value)),
             Kind::List if let Some(byte) = as_byte(&value).filter(|_| self.items.is_empty()) => {
@@ -81,7 +86,11 @@ impl Collect {
     }
 
     fn field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<(), Error> {
-        self.fields.push((name.to_owned(), value.serialize(ToValue)?));
+        self.push_field(name, value.serialize(ToValue))
+    }
+
+    fn push_field(&mut self, name: &'static str, value: Result<Value, Error>) -> Result<(), Error> {
+        self.fields.push((name.to_owned(), value?));
         Ok(())
     }
 
@@ -108,6 +117,10 @@ fn as_byte(value: &Value) -> Option<u8> {
 
 fn record(name: &'static str, fields: Vec<(String, Value)>) -> Value {
     Value::Record { name: name.to_owned(), fields }
+}
+
+fn wrapped(name: &'static str, value: Result<Value, Error>) -> Result<Value, Error> {
+    Ok(record(name, vec![("0".to_owned(), value?)]))
 }
 
 macro_rules! integers {
@@ -186,7 +199,7 @@ impl ser::Serializer for ToValue {
         variant: &'static str,
         value: &T,
     ) -> Result<Value, Error> {
-        Ok(record(variant, vec![("0".to_owned(), value.serialize(self)?)]))
+        wrapped(variant, value.serialize(self))
     }
     fn serialize_seq(self, _: Option<usize>) -> Result<Collect, Error> {
         Ok(Collect::new(Kind::List))

@@ -6,13 +6,13 @@ use std::time::Duration;
 use etcd_raft::{
     AdminClient, AdminParser, Design, Handout, Inspect, Message, Options, RaftServer, Role, server_addresses,
 };
-use etcd_store::{KvCommand, KvParser, KvStore, KvWorkload, Said, Update, responses_match};
-use framework::Address;
+use etcd_store::{KvCommand, KvParser, KvResponse, KvStore, KvWorkload, Said, Update, responses_match};
 use framework::linearizability::{ApplicationSpecification, Monitor};
 use framework::testing::predicate::clients_done;
 use framework::testing::{
     AnyNode, Exchange, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System, SystemError, Workload,
 };
+use framework::{Address, Client};
 
 use crate::client::EtcdClient;
 use crate::predicates::invariants;
@@ -190,13 +190,18 @@ pub fn store_linearizable() -> Monitor {
     Monitor::linearizable(store.reading(|command| matches!(command, KvCommand::Get { .. })))
 }
 
+/// A design whose clients are not boxed, so that an [`EtcdClient`] can wrap them.
+pub trait TypedDesign: Design<Client: Client<Command = KvCommand, Response = KvResponse>> {}
+
+impl<D: Design<Client: Client<Command = KvCommand, Response = KvResponse>>> TypedDesign for D {}
+
 /// Creates a system of `count` servers, of which the first `members` form the group and the others may join later, and of these
 /// clients.
 ///
 /// # Errors
 ///
 /// When two clients have the same address.
-pub fn system<D: Design>(
+pub fn system<D: TypedDesign>(
     design: &D,
     members: u16,
     count: u16,

@@ -12,6 +12,6 @@ mod server;
 mod timer;
 
 pub use client::EtcdClient;
-pub use lab::{Etcd, election_timeout, store_linearizable, system};
+pub use lab::{Etcd, TypedDesign, election_timeout, store_linearizable, system};
 pub use server::{EtcdServer, LIMIT_MESSAGES, Optional, Replica, TAKE_SNAPSHOT};
 pub use timer::Timer;

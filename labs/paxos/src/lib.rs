@@ -3,25 +3,23 @@
 #![doc = include_str!("../README.md")]
 
 mod client;
-mod design;
-pub mod drawn;
-mod inspect;
-mod lab;
-mod members;
 mod message;
-pub mod predicates;
 mod server;
 pub mod synod;
 mod timer;
 
+// The course's code that names your types. The rest is in `paxos_course`, which also compiles `inspect.rs` and `members.rs`.
+#[path = "../course/adapter.rs"]
+mod course;
+use paxos_course::inspect;
+
 pub use client::PaxosClient;
-#[doc(hidden)]
-pub use design::erased::ErasedDesign;
-pub use design::{Design, Handout, Reconfigurable, changing_system, system};
-pub use inspect::{Inspect, SlotStatus};
-pub use lab::{Paxos, summary};
-pub use members::{MEMBERS, members};
+pub use course::{Handout, Paxos};
 pub use message::*;
+pub use paxos_course::{
+    Design, Inspect, Installable, Installed, MEMBERS, PaxosLab, Reconfigurable, SlotStatus, changing_system,
+    drawn, members, predicates, summary, system,
+};
 pub use server::PaxosServer;
 pub use timer::{CLIENT_RETRY, HEARTBEAT_INTERVAL, LEADER_TIMEOUT, Timer};
 

@@ -1,15 +1,12 @@
-//! The administrator: a client that changes the members of the group, and its leader. (Parts 7 and 8)
+//! The commands of the administrator: a client that changes the members of the group, and its leader. (Parts 7 and 8)
 
 use std::collections::BTreeSet;
 
+use framework::Address;
 use framework::testing::{CommandParser, Workload};
-use framework::{Address, Client, Node};
 use serde::{Deserialize, Serialize};
 
-use crate::Context;
 use crate::configuration::Configuration;
-use crate::message::Message;
-use crate::timer::{CLIENT_RETRY, Timer};
 
 /// A command of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -156,68 +153,6 @@ fn server(number: &str) -> Result<Address, String> {
     match number.trim().trim_start_matches("server").parse() {
         Ok(number @ 1..) => Ok(Address::server(number)),
         _ => Err(format!("`{number}` is not the number of a server, such as 4")),
-    }
-}
-
-/// The client: it asks all servers, and asks again until the leader answers.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct AdminClient {
-    servers: Vec<Address>,
-    sequence: u64,
-    outstanding: Option<AdminCommand>,
-    response: Option<AdminResponse>,
-}
-
-impl AdminClient {
-    /// Creates an administrator of these servers: all of the system, members or not.
-    pub fn new(servers: Vec<Address>) -> Self {
-        Self { servers, sequence: 0, outstanding: None, response: None }
-    }
-
-    fn ask(&self, ctx: &mut Context) {
-        let Some(command) = self.outstanding.clone() else { return };
-        let sequence = self.sequence;
-        ctx.broadcast(&self.servers, &Message::AdminRequest(AdminRequest { sequence, command }));
-        ctx.set_timer(Timer::Retry { sequence }, CLIENT_RETRY);
-    }
-}
-
-impl Client for AdminClient {
-    type Command = AdminCommand;
-    type Response = AdminResponse;
-
-    fn send_command(&mut self, command: AdminCommand, ctx: &mut Context) {
-        self.sequence += 1;
-        self.outstanding = Some(command);
-        self.response = None;
-        self.ask(ctx);
-    }
-
-    fn response(&self) -> Option<AdminResponse> {
-        self.response.clone()
-    }
-}
-
-impl Node for AdminClient {
-    type Message = Message;
-    type Timer = Timer;
-
-    fn on_message(&mut self, _: Address, message: Message, _: &mut Context) {
-        if let Message::AdminReply(reply) = message
-            && self.outstanding.is_some()
-            && reply.sequence == self.sequence
-        {
-            self.outstanding = None;
-            self.response = Some(reply.response);
-        }
-    }
-
-    fn on_timer(&mut self, timer: Timer, ctx: &mut Context) {
-        if let Timer::Retry { sequence } = timer
-            && sequence == self.sequence
-        {
-            self.ask(ctx);
-        }
     }
 }
 

@@ -21,6 +21,8 @@
 mod admin;
 mod client;
 mod configuration;
+#[path = "../course/adapter/handout.rs"]
+mod course;
 #[path = "../course/design/mod.rs"]
 mod design;
 mod inspect;
@@ -29,14 +31,11 @@ mod options;
 mod server;
 mod timer;
 
-pub use admin::{
-    AdminClient, AdminCommand, AdminParser, AdminReply, AdminRequest, AdminResponse, AdminWorkload,
-};
+pub use admin::{AdminCommand, AdminParser, AdminReply, AdminRequest, AdminResponse, AdminWorkload};
 pub use client::RaftClient;
 pub use configuration::Configuration;
-#[doc(hidden)]
-pub use design::erased::ErasedDesign;
-pub use design::{Design, Handout, Reconfigurable, add_servers, server_addresses, system};
+pub use course::{AdminClient, Handout};
+pub use design::{Design, Reconfigurable, Timeouts, add_servers, server_addresses, system};
 pub use inspect::{EntryKind, EntryView, Inspect, Role, SnapshotView};
 pub use message::*;
 pub use options::Options;

@@ -5,7 +5,7 @@
 //! reported like any other mistake.
 //!
 //! A supervised driver does *not* print: it sends its [answer](trace::explainer::Answer) to the process that started it. Only the commands that
-//! run nodes as [processes](deploy) use the terminal themselves.
+//! run nodes as processes use the terminal themselves. They need the feature `cluster`.
 //!
 //! # The smallest example
 //!
@@ -27,6 +27,7 @@
 //! | `cluster/` | the commands that run nodes as processes |
 //! | `together.rs` | a search that several processes share |
 
+#[cfg(feature = "cluster")]
 mod cluster;
 mod command;
 mod doctor;
@@ -49,8 +50,8 @@ use std::ffi::OsString;
 use std::io;
 use std::process::ExitCode as ProcessExitCode;
 
-use deploy::Gateway;
 use framework::testing::Lab;
+use host::shell::{Console, ExitCode};
 use job::process::{answer_search, supervised, unsupervised};
 use job::{amount, set_up};
 use trace::question::Job;
@@ -59,25 +60,32 @@ pub use command::Prepared as PreparedSearch;
 pub use job::Demo;
 pub use live::perform;
 
+/// The commands of the feature `cluster`.
+const CLUSTER_COMMANDS: [&str; 8] = ["up", "serve", "ask", "member", "status", "down", "backup", "replay"];
+
 /// The `main` of a lab's driver.
 pub fn lab_main(lab: &dyn Lab) -> ProcessExitCode {
-    lab_main_with(lab, None)
+    enter(lab).unwrap_or_else(unsupervised)
 }
 
-/// The `main` of the driver of a lab whose nodes others can use by a [`Gateway`].
-pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> ProcessExitCode {
-    enter(lab, gateway).unwrap_or_else(unsupervised)
+/// The `main` of the driver of a lab whose nodes others can use by a [`Gateway`](deploy::Gateway).
+#[cfg(feature = "cluster")]
+pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn deploy::Gateway>) -> ProcessExitCode {
+    cluster::enter(lab, gateway).unwrap_or_else(|| lab_main(lab))
 }
 
 /// The command lines of a lab's driver, for help and completions.
 pub fn definitions(lab: &dyn Lab) -> Vec<clap::Command> {
-    let searches = ["search", "doctor", "explore"].map(|verb| options::command(lab, verb));
-    searches.into_iter().chain(cluster::definitions(lab)).collect()
+    let commands = ["search", "doctor", "explore"].map(|verb| options::command(lab, verb)).into_iter();
+    #[cfg(feature = "cluster")]
+    let commands = commands.chain(cluster::definitions(lab));
+    commands.collect()
 }
 
 /// Does the work of a driver. Returns `None` if this process has no supervisor and its command needs one.
-pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExitCode> {
-    if let Some(code) = deploy::enter_with(&[lab], gateway) {
+pub fn enter(lab: &dyn Lab) -> Option<ProcessExitCode> {
+    #[cfg(feature = "cluster")]
+    if let Some(code) = cluster::enter(lab, None) {
         return Some(code);
     }
     if let Some(job) = job::replay::debug_job() {
@@ -89,8 +97,12 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
     if args.first().is_some_and(|word| word == together::JOIN) {
         return Some(command::join(lab, &args[1..]).into());
     }
-    if args.first().is_some_and(cluster::is_command) {
-        return Some(host::shell::on_terminal(|console| cluster::run(lab, gateway, &args, console)).into());
+    if is_cluster_command(&args) {
+        let refuse = |console: &mut Console<'_>| {
+            console.error("this driver has no clusters; build it with `--features driver/cluster`");
+            ExitCode::Usage
+        };
+        return Some(host::shell::on_terminal(refuse).into());
     }
     supervised(|child| {
         if child.request.is_empty() {
@@ -103,4 +115,8 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
             serde_json::to_vec(&reply).map_err(io::Error::other).and_then(|bytes| child.finish(&bytes))
         }
     })
+}
+
+fn is_cluster_command(args: &[OsString]) -> bool {
+    args.first().is_some_and(|word| CLUSTER_COMMANDS.iter().any(|known| word == known))
 }

@@ -108,7 +108,7 @@ fn in_a_run(
     for (node, digits) in way.nodes.iter().zip(&encoded.nodes) {
         let address = address(&node.address)?;
         let known = made.iter().find(|(other, _)| *other == address);
-        let new = known.map_or_else(|| deploy::replay::client(*like), |(_, node)| node.boxed());
+        let new = known.map_or_else(|| runner::recorded_client(*like), |(_, node)| node.boxed());
         let local = Local::new(new).rebuild(&bytes(digits)?);
         nodes.push((address, local.map_err(|error| format!("{address} has other fields now: {error}"))?));
     }

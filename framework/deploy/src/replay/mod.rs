@@ -19,7 +19,6 @@
 //! | `outcome.rs` | the outcome |
 //! | `past.rs` | the last events, so that they can be shown |
 
-mod client;
 mod network;
 mod nodes;
 mod origin;
@@ -42,7 +41,6 @@ use framework::testing::{
 
 use crate::log::{LogReader, logs};
 use crate::record::{self, Header};
-pub use client::client;
 use network::{Awaited, MessageId, Network};
 use nodes::{Judgement, Nodes, judge, panicked};
 pub use origin::is_complete;

@@ -5,7 +5,6 @@ use std::collections::VecDeque;
 use framework::Address;
 use framework::testing::{Envelope, Event, Local};
 
-use super::client::client;
 use super::network::Network;
 use super::outcome::Window;
 use super::player::Player;
@@ -105,7 +104,7 @@ impl Past {
         }
         for envelope in &messages {
             if !nodes.iter().any(|(address, _)| *address == envelope.from) {
-                let stand_in = client(nodes[0].1.node.as_ref());
+                let stand_in = runner::recorded_client(nodes[0].1.node.as_ref());
                 nodes.push((envelope.from, Local::new(stand_in)));
             }
         }

@@ -187,6 +187,10 @@ impl Design for Habit {
     fn client(&self, servers: &[Address]) -> raft::RaftClient {
         Handout.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        Handout.timeouts()
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -17,7 +17,6 @@ use crate::address::Address;
 use crate::context::Durable;
 use crate::model::AnyNode;
 use crate::model::event::Event;
-use crate::node::Data;
 use crate::testing::asked::Asked;
 use crate::testing::view::View;
 use crate::testing::workload::Worker;
@@ -242,7 +241,7 @@ impl Predicate {
     }
 
     /// A property of every `N` by itself. A search checks it much faster than the same property of whole states.
-    pub fn for_each<N: Data>(
+    pub fn for_each<N: 'static>(
         name: impl Into<String>,
         check: impl Fn(Address, &N) -> Outcome + Send + Sync + 'static,
     ) -> Self {
@@ -250,7 +249,7 @@ impl Predicate {
     }
 
     /// A property of every `N` by itself and of what it last persisted; see [`for_each`](Self::for_each).
-    pub fn for_each_with_durable<N: Data>(
+    pub fn for_each_with_durable<N: 'static>(
         name: impl Into<String>,
         check: impl Fn(Address, &N, Option<&Durable>) -> Outcome + Send + Sync + 'static,
     ) -> Self {
@@ -269,7 +268,7 @@ impl Predicate {
 
     /// A property of every two `N`s, each pair once. Most invariants of protocols have this form: logs that agree, one
     /// leader a term. A search checks it much faster than the same property of whole states.
-    pub fn for_each_pair<N: Data>(
+    pub fn for_each_pair<N: 'static>(
         name: impl Into<String>,
         check: impl Fn((Address, &N), (Address, &N)) -> Outcome + Send + Sync + 'static,
     ) -> Self {
@@ -540,7 +539,7 @@ impl StepPredicate {
     /// A property of the effect of an event on the `N` at which it happens: the node before, the node after, and the
     /// event. It holds where that node is not an `N`, or is not up before and after. A search checks it much faster
     /// than the same property of whole states.
-    pub fn for_each<N: Data>(
+    pub fn for_each<N: 'static>(
         name: impl Into<String>,
         check: impl Fn(Address, &N, &N, &Event) -> Outcome + Send + Sync + 'static,
     ) -> Self {

@@ -1,79 +1,70 @@
 //! Handlers that a predicate or a test calls by hand, on a copy of a node.
 //!
-//! Messages and timers go in and out as payloads, so the caller's code does not depend on their types. The functions are never inlined,
-//! so that the caller can link to the lab's instances of them.
+//! Messages and timers go in and out as payloads, so the caller's code does not depend on their types.
 
 use crate::address::Address;
-use crate::client::Client;
-use crate::context::{Context, Durable, Effect, with_picks};
-use crate::model::{Envelope, PendingTimer};
-use crate::node::{ContextOf, Node};
+use crate::context::{Durable, with_picks};
+use crate::model::{AnyEffect, Effects, Envelope, PendingTimer};
 use crate::payload::Payload;
+use crate::testing::{TestClient, TestNode};
 
 /// A copy of a node after a handler, with the handler's effects.
 #[derive(Debug)]
 pub struct Handled<N> {
     /// The copy.
     pub node: N,
-    /// The messages that it sent, not yet encoded.
+    /// The messages that it sent.
     pub sent: Vec<Envelope>,
     /// The timers that it set or cancelled.
     pub timers: Vec<PendingTimer>,
 }
 
-/// Delivers a message to a copy of its receiver. Returns `None` if the message has another type, or a timer has no bytes.
-#[inline(never)]
-pub fn deliver<N: Node>(node: &N, envelope: &Envelope) -> Option<Handled<N>> {
-    let message: N::Message = envelope.message.to().ok()?;
-    handle(node, envelope.to, &|node, ctx| node.on_message(envelope.from, message.clone(), ctx))
+/// Delivers a message to a copy of its receiver. Returns `None` if the message has another type, or an effect has no bytes.
+pub fn deliver<N: TestNode>(node: &N, envelope: &Envelope) -> Option<Handled<N>> {
+    let Envelope { from, to, message } = envelope;
+    let [(message_type, _), _] = node.speaks();
+    let is_typed = message.value_type() == message_type;
+    let message = if is_typed { message } else { &node.message(message.bytes()).ok()? };
+    handle(node, *to, &|node| node.on_message(*to, *from, message))
 }
 
-/// Fires a timer at a copy of a node. Returns `None` if the timer has another type, or a new one has no bytes.
-#[inline(never)]
-pub fn fire<N: Node>(node: &N, own: Address, timer: &Payload) -> Option<Handled<N>> {
-    let timer: &N::Timer = timer.get()?;
-    handle(node, own, &|node, ctx| node.on_timer(timer.clone(), ctx))
+/// Fires a timer at a copy of a node. Returns `None` if the timer has another type, or an effect has no bytes.
+pub fn fire<N: TestNode>(node: &N, own: Address, timer: &Payload) -> Option<Handled<N>> {
+    let [_, (timer_type, _)] = node.speaks();
+    if timer.value_type() != timer_type {
+        return None;
+    }
+    handle(node, own, &|node| node.on_timer(own, timer))
 }
 
-/// Gives a command to a copy of a client. Returns `None` if a timer has no bytes.
-#[inline(never)]
-pub fn ask<C: Client>(client: &C, own: Address, command: &C::Command) -> Option<Handled<C>> {
-    handle(client, own, &|client, ctx| client.send_command(command.clone(), ctx))
+/// Gives a command to a copy of a client. Returns `None` if an effect has no bytes.
+pub fn ask<C: TestClient>(client: &C, own: Address, command: &C::Command) -> Option<Handled<C>> {
+    handle(client, own, &|client| client.invoke(own, command.clone()))
 }
 
 /// Restarts a copy of a node that has never run.
-#[inline(never)]
-pub fn restart<N: Node>(made: &N, own: Address, durable: Option<&Durable>) -> N {
+pub fn restart<N: TestNode>(made: &N, own: Address, durable: Option<&Durable>) -> N {
     with_first_options(|| {
         let mut node = made.clone();
-        node.recover(durable.cloned(), &mut Context::new(own));
+        let _effects = node.recover(own, durable.cloned());
         node
     })
 }
 
-fn handle<N: Node>(
-    node: &N,
-    own: Address,
-    handler: &dyn Fn(&mut N, &mut ContextOf<N>),
-) -> Option<Handled<N>> {
-    let (node, ctx) = with_first_options(|| {
+fn handle<N: TestNode>(node: &N, own: Address, handler: &dyn Fn(&mut N) -> Effects) -> Option<Handled<N>> {
+    let (node, effects) = with_first_options(|| {
         let mut node = node.clone();
-        let mut ctx = Context::new(own);
-        handler(&mut node, &mut ctx);
-        (node, ctx)
+        let effects = handler(&mut node);
+        (node, effects)
     });
 
     let mut sent = Vec::new();
     let mut timers = Vec::new();
-    for effect in ctx.into_effects() {
+    for effect in effects.ok()? {
         match effect {
-            Effect::Send { to, message } => {
-                sent.push(Envelope { from: own, to, message: Payload::late(message) })
-            }
-            Effect::SetTimer { timer, length } => {
-                timers.push(PendingTimer { timer: Payload::new(timer).ok()?, length })
-            }
-            Effect::Persist(_) => {}
+            AnyEffect::Send { to, message } => sent.push(Envelope { from: own, to, message }),
+            AnyEffect::SetTimer { timer, length } => timers.push(PendingTimer { timer, length }),
+            AnyEffect::Persist(_) => {}
         }
     }
     Some(Handled { node, sent, timers })

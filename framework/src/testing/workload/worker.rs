@@ -9,14 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::Address;
 use crate::calls;
-use crate::client::Client;
-use crate::context::{Context, Durable, with_picks};
+use crate::context::{Durable, with_picks};
 use crate::encoding::{self, DecodeError, EncodeError};
-use crate::model::any_node::{
-    AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, send_command, speaks,
-};
-use crate::node::{Data, Node};
+use crate::model::{AnyEffect, AnyNode, Effects};
+use crate::node::Data;
 use crate::payload::Payload;
+use crate::testing::TestClient;
 use crate::testing::workload::Workload;
 use crate::timer::TimerLength;
 use crate::value::Value;
@@ -28,7 +26,7 @@ use crate::value::Value;
 ///
 /// Source: DSLabs `ClientWorker`.
 #[derive(Clone, Debug)]
-pub struct ClientWorker<C: Client> {
+pub struct ClientWorker<C: TestClient> {
     client: C,
     workload: Workload<C::Command, C::Response>,
     /// `None` until it joins a system. A program that calls the handlers itself fires no [`NextCommand`], so the worker is then eager.
@@ -74,7 +72,7 @@ pub enum Pace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NextCommand;
 
-impl<C: Client> ClientWorker<C> {
+impl<C: TestClient> ClientWorker<C> {
     /// A worker that has not started.
     pub fn new(client: C, workload: Workload<C::Command, C::Response>) -> Self {
         Self { client, workload, pace: None, results: Vec::new(), sent: 0, right: Known::default() }
@@ -88,7 +86,7 @@ impl<C: Client> ClientWorker<C> {
     /// Records the result of the outstanding command, if it has one, and continues with the workload.
     fn work(&mut self, address: Address, mut effects: Vec<AnyEffect>) -> Effects {
         while self.sent > self.results.len()
-            && let Some(response) = self.client.response()
+            && let Some(response) = self.client.last_response()
         {
             self.results.push(response);
             match self.workload.interval() {
@@ -120,7 +118,7 @@ impl<C: Client> ClientWorker<C> {
 
     fn invoke(&mut self, address: Address, command: C::Command) -> Effects {
         self.sent += 1;
-        send_command(&mut self.client, address, command)
+        self.client.invoke(address, command)
     }
 
     /// Invokes a command, and rolls it back if the time of its invocation can matter. A choice is not tried, since the options that
@@ -133,26 +131,16 @@ impl<C: Client> ClientWorker<C> {
         let client = self.client.clone();
         let calls = calls::count();
         let invoke = || self.invoke(address, command);
-        let effects = if C::CHOOSES { with_picks(Vec::new(), invoke).ok() } else { Some(invoke()) };
-        let effects =
-            effects.transpose()?.filter(|effects| !starts_clock(effects) && self.client.response().is_none());
+        let effects = if client.may_choose() { with_picks(Vec::new(), invoke).ok() } else { Some(invoke()) };
+        let effects = effects
+            .transpose()?
+            .filter(|effects| !starts_clock(effects) && self.client.last_response().is_none());
         if effects.is_none() {
             self.client = client;
             self.sent -= 1;
             calls::truncate(calls);
         }
         Ok(effects)
-    }
-
-    /// Runs a handler of the client.
-    fn with_client(
-        &mut self,
-        address: Address,
-        run: impl FnOnce(&mut C, &mut Context<C::Message, C::Timer>),
-    ) -> Effects {
-        let mut ctx = Context::new(address);
-        run(&mut self.client, &mut ctx);
-        erase(address, ctx.into_effects())
     }
 
     /// Begins the workload after the client's `init` or `recover`.
@@ -174,23 +162,26 @@ fn starts_clock(effects: &[AnyEffect]) -> bool {
         .any(|effect| matches!(effect, AnyEffect::SetTimer { length, .. } if length.timed().is_some()))
 }
 
-impl<C: Client> AnyNode for ClientWorker<C> {
+impl<C: TestClient> AnyNode for ClientWorker<C> {
     fn boxed(&self) -> Box<dyn AnyNode> {
         Box::new(self.clone())
     }
     fn rebuild(&self, bytes: &[u8]) -> Result<Box<dyn AnyNode>, DecodeError> {
-        let (client, results, sent) = encoding::decode(bytes)?;
+        let mut rest = bytes;
+        let client = self.client.decode_next(&mut rest)?;
+        let (results, sent) = encoding::decode(rest)?;
         let right = Known::default();
         Ok(Box::new(Self { client, workload: self.workload.clone(), pace: self.pace, results, sent, right }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        encoding::encode_into(&(&self.client, &self.results, self.sent), out)
+        self.client.encode_into(out)?;
+        encoding::encode_into(&(&self.results, self.sent), out)
     }
     fn value(&self) -> Value {
         Value::Record {
             name: "ClientWorker".to_owned(),
             fields: vec![
-                ("client".to_owned(), Value::of(&self.client)),
+                ("client".to_owned(), self.client.value()),
                 ("results".to_owned(), Value::of(&self.results)),
                 ("sent".to_owned(), Value::of(&self.sent)),
             ],
@@ -213,13 +204,13 @@ impl<C: Client> AnyNode for ClientWorker<C> {
         text
     }
     fn type_name(&self) -> &'static str {
-        encoding::short_type_name::<C>()
+        self.client.type_name()
     }
     fn speaks(&self) -> [(TypeId, &'static str); 2] {
-        speaks::<C>()
+        self.client.speaks()
     }
     fn kinds(&self) -> [&'static [&'static str]; 2] {
-        kinds::<C>()
+        self.client.kinds()
     }
     fn message(&self, bytes: &[u8]) -> Result<Payload, DecodeError> {
         self.client.message(bytes)
@@ -228,6 +219,9 @@ impl<C: Client> AnyNode for ClientWorker<C> {
         self.client.timer(bytes)
     }
     fn as_any(&self) -> &dyn Any {
+        self.client.as_any()
+    }
+    fn as_added(&self) -> &dyn Any {
         &self.client
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
@@ -240,24 +234,22 @@ impl<C: Client> AnyNode for ClientWorker<C> {
         self.pace.get_or_insert_default();
     }
     fn harmless_fields(&self) -> &'static [&'static str] {
-        C::HARMLESS
+        self.client.harmless_fields()
     }
     fn may_choose(&self) -> bool {
-        C::CHOOSES
+        self.client.may_choose()
     }
     fn init(&mut self, address: Address) -> Effects {
-        let effects = self.with_client(address, |client, ctx| Node::init(client, ctx))?;
+        let effects = self.client.init(address)?;
         self.start(address, effects)
     }
     fn on_message(&mut self, address: Address, from: Address, message: &Payload) -> Effects {
-        let effects = self.with_client(address, |client, ctx| {
-            Node::on_message(client, from, expect_payload(message), ctx)
-        })?;
+        let effects = self.client.on_message(address, from, message)?;
         self.work(address, effects)
     }
     fn on_timer(&mut self, address: Address, timer: &Payload) -> Effects {
         let effects = if timer.get::<NextCommand>().is_none() {
-            self.with_client(address, |client, ctx| Node::on_timer(client, expect_payload(timer), ctx))?
+            self.client.on_timer(address, timer)?
         } else if let Some((command, _)) = self.workload.command(address, self.sent) {
             self.invoke(address, command)?
         } else {
@@ -266,7 +258,7 @@ impl<C: Client> AnyNode for ClientWorker<C> {
         self.work(address, effects)
     }
     fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
-        let effects = self.with_client(address, |client, ctx| Node::recover(client, durable, ctx))?;
+        let effects = self.client.recover(address, durable)?;
         self.start(address, effects)
     }
 }
@@ -331,7 +323,7 @@ impl<R: Data> AnyResult for R {
     }
 }
 
-impl<C: Client> AnyWorker for ClientWorker<C> {
+impl<C: TestClient> AnyWorker for ClientWorker<C> {
     fn result_count(&self) -> usize {
         self.results.len()
     }

@@ -174,6 +174,16 @@ impl Exam {
         of_labs.map(|(_, package)| package.name.clone()).collect()
     }
 
+    /// Returns the names of the packages in `tests/` that depend on a lab. They may hold hidden tests, and instances of students' code.
+    pub(crate) fn kits(&self) -> Vec<String> {
+        let is_kit = |folder: &str| {
+            folder.starts_with("tests/")
+                && self.labs.with_dependencies([folder]).into_iter().any(|needed| lab_of(needed).is_some())
+        };
+        let kits = self.labs.packages.iter().filter(|(folder, _)| is_kit(folder));
+        kits.map(|(_, package)| package.name.clone()).collect()
+    }
+
     pub(crate) fn has_package(&self, name: &str) -> bool {
         self.labs.packages.values().any(|package| package.name == name)
     }

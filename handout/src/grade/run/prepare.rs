@@ -109,6 +109,7 @@ fn slots(setup: Setup<'_>, backend: &Backend) -> Result<Vec<Slot>> {
     let settings = Settings {
         tools,
         selection: selection(exam)?,
+        kits: exam.kits(),
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
             process_mib: memory_mib / 4 * 3,

@@ -179,6 +179,10 @@ impl<M: Mistake> Design for Mistaken<M> {
     fn client(&self, servers: &[Address]) -> RaftClient {
         Handout.client(servers)
     }
+
+    fn timeouts(&self) -> etcd_raft::Timeouts {
+        etcd_raft::Handout.timeouts()
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -3,8 +3,8 @@
 use etcd::members::{Change, Step, proposal};
 use etcd::{EtcdServer, Replica, Timer, system};
 use etcd_raft::{
-    AdminCommand, AdminReply, AdminRequest, AdminResponse, Configuration, Design, ELECTION_TIMEOUT,
-    EntryKind, Handout, Inspect, Message, Options, RaftServer, server_addresses,
+    AdminCommand, AdminReply, AdminRequest, AdminResponse, Configuration, ELECTION_TIMEOUT, EntryKind,
+    Handout, Inspect, Message, Options, RaftServer, server_addresses,
 };
 use framework::testing::{ContextOf, Guidance, Healing, Predicate, Workload};
 use framework::{Address, Client, Node};
@@ -150,7 +150,7 @@ fn shows(change: Change, configuration: &Configuration) -> bool {
     }
 }
 
-fn search<D: Design>(design: &D, changes: [Change; 2], compares: bool) -> Results
+fn search<D: etcd::TypedDesign>(design: &D, changes: [Change; 2], compares: bool) -> Results
 where
     D::Server: Administered,
 {
@@ -185,7 +185,7 @@ where
 }
 
 /// The same search must find the bug, or its pass would say little.
-fn changes_take_effect<D: Design>(design: &D, changes: [Change; 2])
+fn changes_take_effect<D: etcd::TypedDesign>(design: &D, changes: [Change; 2])
 where
     D::Server: Administered,
 {

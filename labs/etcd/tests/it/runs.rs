@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use etcd::predicates::invariants;
 use etcd::{Replica, system};
-use etcd_raft::{Design, ELECTION_TIMEOUT, Handout, Options, server_addresses};
+use etcd_raft::{ELECTION_TIMEOUT, Handout, Options, server_addresses};
 use etcd_store::{Answer, KvCommand, KvResponse, Update};
 use runner::{Nemesis, Run, Settings};
 
@@ -16,7 +16,7 @@ const TTL: Duration = Duration::from_secs(10);
 
 /// The holder of a lease keeps it alive every three seconds for a while, and a reader looks for its key all the time, while servers
 /// crash and the network falls apart. Returns whether the lease lasted until its holder no longer wanted it.
-fn promises_are_kept<D: Design>(design: &D, seed: u64) -> bool
+fn promises_are_kept<D: etcd::TypedDesign>(design: &D, seed: u64) -> bool
 where
     D::Server: Replica,
 {

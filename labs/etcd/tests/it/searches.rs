@@ -1,7 +1,7 @@
 //! Searches of the server, with the reference and with other right designs of Raft inside.
 
 use etcd::{EtcdServer, Replica, store_linearizable};
-use etcd_raft::{Design, Handout, Inspect, Options, RaftServer};
+use etcd_raft::{Handout, Inspect, Options, RaftServer};
 use framework::testing::Predicate;
 use framework::testing::predicate::client_has_results;
 use search::Settings;
@@ -16,7 +16,7 @@ const LEASE: &[&[&str]] = &[&["GRANT:7:5", "HOLD:7:k:v", "KEEP:7"], &["GET:k"]];
 
 /// Searches everything that can happen within some events after a client has the lease: its time may be over at any moment, servers
 /// stand for election, and messages are late or lost. Among that is the end of the lease.
-fn leases_are_right<D: Design>(design: &D, depth: u32)
+fn leases_are_right<D: etcd::TypedDesign>(design: &D, depth: u32)
 where
     D::Server: Replica,
 {

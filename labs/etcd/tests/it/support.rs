@@ -2,7 +2,7 @@
 
 use etcd::predicates::invariants;
 use etcd::{EtcdServer, Replica, system};
-use etcd_raft::{Design, ELECTION_TIMEOUT, Inspect, Options, Role};
+use etcd_raft::{ELECTION_TIMEOUT, Inspect, Options, Role};
 use etcd_store::{AmoCommand, KvCommand, KvParser, KvWorkload};
 use framework::Address;
 use framework::testing::{Predicate, Workload};
@@ -36,7 +36,12 @@ pub(crate) fn workload(texts: &[&str]) -> KvWorkload {
 }
 
 /// A state in which `server1` leads, and no client has a response yet. Only what is needed for that has happened.
-pub(crate) fn led<D: Design>(design: &D, servers: u16, options: &Options, clients: &[&[&str]]) -> State
+pub(crate) fn led<D: etcd::TypedDesign>(
+    design: &D,
+    servers: u16,
+    options: &Options,
+    clients: &[&[&str]],
+) -> State
 where
     D::Server: Replica,
 {
@@ -44,7 +49,7 @@ where
 }
 
 /// As [`led`], with any commands.
-pub(crate) fn led_with<D: Design>(
+pub(crate) fn led_with<D: etcd::TypedDesign>(
     design: &D,
     servers: u16,
     options: &Options,

@@ -26,7 +26,7 @@ static MISTAKE: OnceLock<Mistake> = OnceLock::new();
 /// Returns the suite for a design with this mistake.
 pub(crate) fn part(mistake: Mistake) -> Part {
     MISTAKE.get_or_init(|| mistake);
-    crate::synod_suite::part::<Faulty<()>>()
+    crate::synod_suite::<Faulty<()>>()
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -10,22 +10,15 @@
 
 mod client;
 mod faulty;
-#[path = "../../../../tests/members.rs"]
-#[expect(dead_code, reason = "the suite has a `main` of its own")]
-mod members_suite;
 mod nulls;
 mod one_value;
-#[path = "../../../../tests/paxos.rs"]
-#[expect(dead_code, reason = "the suite has a `main` of its own")]
-mod paxos_suite;
 mod server;
-#[path = "../../../../tests/synod.rs"]
-#[expect(dead_code, reason = "the suite has a `main` of its own")]
-mod synod_suite;
 
 use std::process::ExitCode;
 
 use designs::Case;
+use framework::Node;
+use paxos::{Handout, Installable, Installed, synod};
 use testkit::Part;
 
 use faulty::Mistake;
@@ -35,9 +28,9 @@ use server::Chosen;
 
 fn main() -> ExitCode {
     designs::main(&[
-        Case::right("refusing::synod", synod_suite::part::<Refusing>),
-        Case::right("telling::synod", synod_suite::part::<Telling>),
-        Case::right("hasty::synod", synod_suite::part::<Hasty>),
+        Case::right("refusing::synod", synod_suite::<Refusing>),
+        Case::right("telling::synod", synod_suite::<Telling>),
+        Case::right("hasty::synod", synod_suite::<Hasty>),
         Case::right("prompt::paxos", || paxos_of("prompt")),
         Case::right("stepwise::paxos", || paxos_of("stepwise")),
         Case::right("forwarding::paxos", || paxos_of("forwarding")),
@@ -50,12 +43,12 @@ fn main() -> ExitCode {
         Case::right("forwarding::members", || members_of("forwarding")),
         Case::right("separate::members", || members_of("separate")),
         Case::right("lazy::members", || members_of("lazy")),
-        Case::worthless("silent::synod", synod_suite::part::<Silent>, 0),
-        Case::worthless("asks-one::synod", synod_suite::part::<AsksOne>, 0),
-        Case::worthless("idle::paxos", paxos_suite::part::<Idle>, 0),
+        Case::worthless("silent::synod", synod_suite::<Silent>, 0),
+        Case::worthless("asks-one::synod", synod_suite::<AsksOne>, 0),
+        Case::worthless("idle::paxos", paxos_suite::<Idle>, 0),
         // A group of one needs no replication.
-        Case::worthless("lone::paxos", paxos_suite::part::<Lone>, 10),
-        Case::worthless("secretive::paxos", paxos_suite::part::<Secretive>, 0),
+        Case::worthless("lone::paxos", paxos_suite::<Lone>, 10),
+        Case::worthless("secretive::paxos", paxos_suite::<Secretive>, 0),
         Case::explained(
             "same-numbers::synod",
             || faulty::part(Mistake::SameNumbers),
@@ -112,22 +105,37 @@ fn main() -> ExitCode {
             "although it had made another in event",
         )
         .with("TESTKIT_SEED", "1"),
-        Case::table("docs/synod.md", synod_suite::part::<paxos::synod::Handout>),
-        Case::worthless("idle::members", members_suite::part::<Idle>, 0),
-        Case::worthless("lone::members", members_suite::part::<Lone>, 0),
-        Case::situations("situations::paxos", paxos_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
-        Case::situations("situations::members", members_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
-        Case::table("docs/paxos.md", paxos_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
-        Case::table("docs/members.md", members_suite::part::<paxos::ErasedDesign<paxos::Handout>>),
+        Case::table("docs/synod.md", synod_suite::<synod::Handout>),
+        Case::worthless("idle::members", members_suite::<Idle>, 0),
+        Case::worthless("lone::members", members_suite::<Lone>, 0),
+        Case::situations("situations::paxos", paxos_suite::<Handout>),
+        Case::situations("situations::members", members_suite::<Handout>),
+        Case::table("docs/paxos.md", paxos_suite::<Handout>),
+        Case::table("docs/members.md", members_suite::<Handout>),
     ])
 }
 
 fn paxos_of(design: &str) -> Part {
     Chosen::select(design);
-    paxos_suite::part::<paxos::ErasedDesign<Chosen>>()
+    paxos_suite::<Chosen>()
 }
 
 fn members_of(design: &str) -> Part {
     Chosen::select(design);
-    members_suite::part::<paxos::ErasedDesign<Chosen>>()
+    members_suite::<Chosen>()
+}
+
+fn synod_suite<D: synod::Design<Proposer: Node, Acceptor: Node> + Default>() -> Part {
+    synod::Installed::install::<D>();
+    paxossuites::synod::part::<synod::Installed>()
+}
+
+fn paxos_suite<D: Installable>() -> Part {
+    Installed::install::<D>();
+    paxossuites::paxos::part::<Installed>()
+}
+
+fn members_suite<D: Installable>() -> Part {
+    Installed::install::<D>();
+    paxossuites::members::part::<Installed>()
 }

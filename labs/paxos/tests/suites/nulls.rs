@@ -78,6 +78,10 @@ macro_rules! design {
             fn client(&self, servers: &[Address]) -> Asking {
                 Asking::new(servers, false)
             }
+
+            fn client_retry(&self) -> std::time::Duration {
+                paxos::CLIENT_RETRY
+            }
         }
 
         impl Reconfigurable for $name {

@@ -617,6 +617,10 @@ impl Design for Chosen {
     fn client(&self, servers: &[Address]) -> Asking {
         Asking::new(servers, Self::choices().forwards)
     }
+
+    fn client_retry(&self) -> std::time::Duration {
+        paxos::CLIENT_RETRY
+    }
 }
 
 impl Reconfigurable for Chosen {

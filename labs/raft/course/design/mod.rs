@@ -1,32 +1,26 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
-pub(crate) mod erased;
 mod picture;
 
-use clientserver::{KvCommand, KvResponse};
-use framework::testing::{AnyNode, System, SystemError, Workload};
-use framework::{Address, Client, Node};
+use std::time::Duration;
 
-use crate::admin::{AdminClient, AdminCommand, AdminResponse};
-use crate::client::RaftClient;
+use clientserver::{KvCommand, KvResponse};
+use framework::Address;
+use framework::testing::{System, SystemError, TestClient, TestNode, Workload};
+
+use crate::admin::{AdminCommand, AdminResponse};
 use crate::inspect::Inspect;
 use crate::options::Options;
-use crate::server::RaftServer;
 
 /// A solution of the lab: it creates servers and clients.
 ///
-/// The tests are written for any design. A student's is [`Handout`]. Other designs are there to test that the tests accept
+/// The tests are written for any design. A student's is `raft::Handout`. Other designs are there to test that the tests accept
 /// every correct solution, not only the reference.
 pub trait Design: Send + Sync + 'static {
     /// Its servers.
-    type Server: Node + Inspect;
+    type Server: TestNode + Inspect;
     /// Its clients.
-    type Client: Client<
-            Command = KvCommand,
-            Response = KvResponse,
-            Message = <Self::Server as Node>::Message,
-            Timer = <Self::Server as Node>::Timer,
-        >;
+    type Client: TestClient<Command = KvCommand, Response = KvResponse>;
 
     /// Creates a server that has never run; `own` is its address. `members` are the first servers of the group; it is empty
     /// for a server that may join later.
@@ -35,50 +29,26 @@ pub trait Design: Send + Sync + 'static {
     /// Creates a client of these servers.
     fn client(&self, servers: &[Address]) -> Self::Client;
 
-    /// Returns a server in the form for a system.
-    #[doc(hidden)]
-    fn hosted_server(server: Self::Server) -> Box<dyn AnyNode> {
-        Box::new(server)
-    }
+    /// Returns the lengths of its timers.
+    fn timeouts(&self) -> Timeouts;
+}
+
+/// The lengths of a solution's timers that tests depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timeouts {
+    /// The time after which a client sends its request again.
+    pub client_retry: Duration,
+    /// The shortest election timeout.
+    pub election: Duration,
 }
 
 /// A solution of parts 7 and 8: its servers obey an administrator.
 pub trait Reconfigurable: Design {
     /// Its administrator.
-    type Admin: Client<
-            Command = AdminCommand,
-            Response = AdminResponse,
-            Message = <Self::Server as Node>::Message,
-            Timer = <Self::Server as Node>::Timer,
-        >;
+    type Admin: TestClient<Command = AdminCommand, Response = AdminResponse>;
 
     /// Creates an administrator of these servers: all of the system, members or not.
     fn admin(&self, servers: &[Address]) -> Self::Admin;
-}
-
-/// The solution in this crate.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Handout;
-
-impl Design for Handout {
-    type Server = RaftServer;
-    type Client = RaftClient;
-
-    fn server(&self, _: Address, members: &[Address], options: &Options) -> RaftServer {
-        RaftServer::new(members.to_vec(), options.clone())
-    }
-
-    fn client(&self, servers: &[Address]) -> RaftClient {
-        RaftClient::new(servers.to_vec())
-    }
-}
-
-impl Reconfigurable for Handout {
-    type Admin = AdminClient;
-
-    fn admin(&self, servers: &[Address]) -> AdminClient {
-        AdminClient::new(servers.to_vec())
-    }
 }
 
 /// Returns the addresses `server1` to `serverN`.
@@ -103,10 +73,10 @@ pub fn add_servers<D: Design>(
     let (group, spare) = servers.split_at(usize::from(members).min(servers.len()));
     system.set_picture(picture::picture::<D::Server>(group));
     for own in group {
-        system.add_any(*own, D::hosted_server(design.server(*own, group, options)))?;
+        system.add_any(*own, Box::new(design.server(*own, group, options)))?;
     }
     for own in spare {
-        system.add_any(*own, D::hosted_server(design.server(*own, &[], options)))?;
+        system.add_any(*own, Box::new(design.server(*own, &[], options)))?;
     }
     Ok(servers)
 }

@@ -1,7 +1,8 @@
 //! The picture of the servers in a failure: their logs side by side, as in Figures 7 and 8 of the paper.
 
+use framework::Address;
+use framework::testing::TestNode;
 use framework::testing::picture::{Cell, Picture, Row};
-use framework::{Address, Node};
 
 use crate::configuration::{Configuration, numbers};
 use crate::inspect::{EntryKind, Inspect, Role};
@@ -10,7 +11,7 @@ use crate::inspect::{EntryKind, Inspect, Role};
 const LEGEND: &str = "[n] = entry of term n; ✓ = commit index; L = learner change; J = C_old,new; C = C_new";
 
 /// Returns the picture of the servers of type `N`, of which `members` are the first voters.
-pub(super) fn picture<N: Node + Inspect>(members: &[Address]) -> Picture {
+pub(super) fn picture<N: TestNode + Inspect>(members: &[Address]) -> Picture {
     let first = Configuration::of(members.iter().copied());
     let voters = voters(&first);
     Picture::of(move |server: &N| row(server, &first)).with_legend(LEGEND).with_voters(voters)

@@ -10,9 +10,8 @@ use framework::testing::{Tracked, Tracker, View, Worker};
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::configuration::numbers;
 use crate::inspect::Inspect;
-use crate::lease_server::LeaseServer;
+use crate::installed::Server;
 use crate::predicates::configurations;
-use crate::server::RaftServer;
 
 type Servers = BTreeSet<Address>;
 
@@ -88,10 +87,7 @@ impl Changes {
 
 impl Tracker for Changes {
     fn observe(&self, view: &View<'_>, node: Address) {
-        let state = view.any_node(node).map(|state| state.as_any());
-        if let Some(server) = state.and_then(|state| state.downcast_ref::<RaftServer>()) {
-            self.observe_server(server);
-        } else if let Some(server) = state.and_then(|state| state.downcast_ref::<LeaseServer>()) {
+        if let Some(server) = view.any_node(node).and_then(|state| state.of_type::<Server>()) {
             self.observe_server(server);
         } else if let Some(admin) = view.worker(node) {
             self.observe_admin(admin);

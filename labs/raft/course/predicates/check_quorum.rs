@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use framework::Address;
 use framework::order;
 use framework::testing::predicate::trial::{Handled, deliver, fire};
-use framework::testing::{Envelope, Outcome, Payload, PendingTimer, Predicate, View};
-use framework::{Address, Node};
+use framework::testing::{Envelope, Outcome, Payload, PendingTimer, Predicate, TestNode, View};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
@@ -20,7 +20,7 @@ const TIMERS_MAX: usize = 100;
 /// On a fast network a follower catches up long before the leader counts its answers, so runs do not show this. Here a copy of the
 /// leader hears nothing until the timer at which it would step down. Just before that timer, its latest messages make one round trip to
 /// a bare majority, of the followers that lag most. However a design measures its timeout, it has then heard from a majority within it.
-pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn answers_keep_the_leader<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a leader that hears from a majority does not step down", move |view| {
         let mut leaders = view.nodes::<N>().filter(|(server, node)| {
@@ -30,7 +30,7 @@ pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate
     })
 }
 
-fn ignored_answers<N: Node + Inspect>(
+fn ignored_answers<N: TestNode + Inspect>(
     group: &Group<N>,
     view: &View<'_>,
     (leader, node): (Address, &N),
@@ -85,7 +85,7 @@ struct Isolated<N> {
     latest: Vec<Envelope>,
 }
 
-impl<N: Node + Inspect> Isolated<N> {
+impl<N: TestNode + Inspect> Isolated<N> {
     /// Returns `None` while a handler waits for a choice.
     fn new(own: Address, node: &N, timers: &[PendingTimer]) -> Option<Self> {
         if timers.iter().any(PendingTimer::is_choice) {

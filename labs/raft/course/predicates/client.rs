@@ -1,8 +1,8 @@
 //! The results of clients, compared with the logs.
 
 use clientserver::{KvCommand, KvResponse};
-use framework::testing::{Outcome, Predicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode};
 
 use crate::inspect::{EntryKind, EntryView, Inspect};
 use crate::predicates::quorum::{is_majority, is_quorum};
@@ -13,7 +13,7 @@ use crate::predicates::{Group, Seen};
 ///
 /// Reads do not count: a later part answers them without an entry. A server that has discarded the beginning of its log may
 /// have had the entry there.
-pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn results_are_committed<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("acknowledged writes are stored on a majority", move |view| {
         let mut servers = None;
@@ -45,7 +45,7 @@ pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
 
 /// Returns an index at which a command is committed, or else the most servers that may have it at one place. The scan begins
 /// at `likely`, so that one pass over the logs finds all commands of a client.
-fn committed_at<N: Node + Inspect>(
+fn committed_at<N: TestNode + Inspect>(
     group: &Group<N>,
     servers: &[(Address, Seen<'_, N>)],
     (client, sequence): (Address, u64),
@@ -80,7 +80,10 @@ fn committed_at<N: Node + Inspect>(
 
 /// Returns whether a write that no log shows can be committed. The newest snapshot then contains it, and a majority of that snapshot's
 /// voters has it too. The members of a configuration that was appended later may still lack it.
-fn a_majority_has_discarded<N: Node + Inspect>(group: &Group<N>, servers: &[(Address, Seen<'_, N>)]) -> bool {
+fn a_majority_has_discarded<N: TestNode + Inspect>(
+    group: &Group<N>,
+    servers: &[(Address, Seen<'_, N>)],
+) -> bool {
     let has_discarded =
         |address| servers.iter().any(|(server, node)| *server == address && node.first_index() > 1);
     let mut of_snapshots = servers.iter().filter_map(|(_, node)| node.snapshot()?.configuration);
@@ -91,7 +94,7 @@ fn a_majority_has_discarded<N: Node + Inspect>(group: &Group<N>, servers: &[(Add
 
 /// No log contains a read: with [`read_index`](crate::Options::read_index) every read is answered without an entry, also one
 /// that comes a second time. (Part 6)
-pub fn reads_make_no_entries<N: Node + Inspect>() -> Predicate {
+pub fn reads_make_no_entries<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("reads are not appended to the log", |server: Address, node: &N| {
         let read = (node.first_index()..=node.last_index()).find_map(|index| {
             let EntryKind::Command(command) = node.entry(index)?.kind else { return None };

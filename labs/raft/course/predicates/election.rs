@@ -1,14 +1,14 @@
 //! Leaders and votes.
 
-use framework::testing::{Outcome, Predicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::quorum::{is_quorum, shortfall};
 
 /// No two servers lead in the same term. (Figure 3, Election Safety, for leaders at the same time)
-pub fn election_safety<N: Node + Inspect>() -> Predicate {
+pub fn election_safety<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each_pair("election safety", |(a, first): (Address, &N), (b, second): (Address, &N)| {
         let term = first.current_term();
         if first.role() != Role::Leader || second.role() != Role::Leader || term != second.current_term() {
@@ -24,7 +24,7 @@ pub fn election_safety<N: Node + Inspect>() -> Predicate {
 /// voted for it in its term, or are in a later one. A server that is down counts as it will be after its restart.
 ///
 /// This fails at the first illegal victory, some steps before there are two leaders. (Section 5.2)
-pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn leader_has_majority<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a leader has the votes of a majority", move |view| {
         for (leader, node) in view.nodes::<N>() {

@@ -1,10 +1,10 @@
 //! Leases, recognized by their effect, since tests know no field of a solution: a copy of the leader is given a read. (Part 9)
 
 use clientserver::{KvCommand, KvResponse};
+use framework::Address;
 use framework::testing::predicate::trial::{ask, deliver};
 use framework::testing::predicate::{Breach, Execution, Rule};
-use framework::testing::{Guidance, Outcome, Predicate, Step, StepPredicate};
-use framework::{Address, Client};
+use framework::testing::{AnyClient as _, Guidance, Outcome, Predicate, Step, StepPredicate};
 
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
@@ -36,7 +36,7 @@ fn answer<D: Design + Default>(server: Address, node: &D::Server) -> Option<KvRe
     for reply in sent.iter().filter(|reply| reply.to == READER) {
         client = deliver(&client, reply)?.node;
     }
-    client.response()
+    client.last_response()
 }
 
 /// Some leader would answer a read without a round trip.
@@ -93,8 +93,9 @@ pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
 /// Returns the [guidance](Group::guidance) of a group, in which a leader with a lease differs from one without. The search looks ahead
 /// while a lease holds.
 pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance {
-    let healing = group.guidance().healing().cloned();
-    healing.into_iter().fold(group.observing(), Guidance::with_healing).abstracting(
+    let timeouts = D::default().timeouts();
+    let healing = group.guidance(timeouts).healing().cloned();
+    healing.into_iter().fold(group.observing(timeouts), Guidance::with_healing).abstracting(
         |node: &D::Server, shape| {
             // A leader has voted for itself.
             let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));

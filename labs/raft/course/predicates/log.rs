@@ -1,7 +1,7 @@
 //! Logs, and their committed entries.
 
-use framework::testing::{Outcome, Predicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode};
 
 use crate::configuration::numbers;
 use crate::inspect::{Inspect, Role};
@@ -9,7 +9,7 @@ use crate::predicates::quorum::shortfall;
 use crate::predicates::{Group, common_indexes, describe, describe_at, has_entry, term_at};
 
 /// Applied entries are committed, and committed entries are in the log.
-pub fn indexes_in_order<N: Node + Inspect>() -> Predicate {
+pub fn indexes_in_order<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("last_applied ≤ commit_index ≤ last index", |server: Address, node: &N| {
         let (applied, commit, last) = (node.last_applied(), node.commit_index(), node.last_index());
         let reason = if applied > commit {
@@ -34,7 +34,7 @@ pub fn indexes_in_order<N: Node + Inspect>() -> Predicate {
 }
 
 /// If two logs have an entry with the same index and term, they are identical up to that entry. (Figure 3, Log Matching)
-pub fn log_matching<N: Node + Inspect>() -> Predicate {
+pub fn log_matching<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each_pair("log matching", |(a, first): (Address, &N), (b, second): (Address, &N)| {
         let same_term = |index: &u64| {
             let term = |node: &N| node.entry(*index).map(|entry| entry.term);
@@ -56,7 +56,7 @@ pub fn log_matching<N: Node + Inspect>() -> Predicate {
 }
 
 /// No two servers have committed different entries at the same index. (Figure 3, State Machine Safety)
-pub fn state_machine_safety<N: Node + Inspect>() -> Predicate {
+pub fn state_machine_safety<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each_pair(
         "state machine safety",
         |(a, first): (Address, &N), (b, second): (Address, &N)| {
@@ -84,7 +84,7 @@ pub fn state_machine_safety<N: Node + Inspect>() -> Predicate {
 ///
 /// Servers of later terms do not count: a leader that is cut off need not have the entries that its successors commit, even
 /// if they are of a term before its own.
-pub fn leader_completeness<N: Node + Inspect>() -> Predicate {
+pub fn leader_completeness<N: TestNode + Inspect>() -> Predicate {
     fn check<N: Inspect>((a, leader): (Address, &N), (b, server): (Address, &N)) -> Outcome {
         if leader.role() != Role::Leader || server.current_term() > leader.current_term() {
             return Outcome::holds();
@@ -120,7 +120,7 @@ pub fn leader_completeness<N: Node + Inspect>() -> Predicate {
 ///
 /// This fails at the first entry that is committed too early, or removed after it was committed, long before another leader
 /// can overwrite it. (Section 5.3; the rule behind Leader Completeness)
-pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn committed_on_majority<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("committed entries are in the logs of a majority", move |view| {
         let (mut all, mut judged) = (None, None);

@@ -1,7 +1,7 @@
 //! The members of the group, and the ways in which they may change. (Section 6; Ongaro's dissertation, chapter 4)
 
-use framework::testing::{Outcome, Predicate, StepPredicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, StepPredicate, TestNode};
 
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::configuration::Configuration;
@@ -14,7 +14,7 @@ const REPEATS_MAX: usize = 50;
 
 /// A server uses the newest configuration in its log, committed or not, or else that of its snapshot. (Section 6, "a server
 /// always uses the latest configuration in its log")
-pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
+pub fn newest_configuration_is_used<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("the newest configuration in the log is used", |server: Address, node: &N| {
         let (used, newest) = (node.configuration(), configurations(node).next());
         let in_log = newest.map(|(_, configuration)| configuration);
@@ -34,7 +34,7 @@ pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
 
 /// A configuration follows another only when its own majorities have committed the earlier one: one change at a time.
 /// (Section 6, and the rule that the single-server changes of 2014 lacked)
-pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn earlier_configurations_are_committed<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a new configuration is appended only after the previous one commits", move |view| {
         let mut servers = None;
@@ -65,7 +65,7 @@ pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>)
 
 /// Configurations are well-formed: they have voters, a change of voters leads from C<sub>old</sub> by C<sub>old,new</sub> to
 /// C<sub>new</sub> and ends there, and learners are not voters.
-pub fn configurations_are_well_formed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn configurations_are_well_formed<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::for_each("voters change by joint consensus", move |server: Address, node: &N| {
         if node.configuration().is_none() {
@@ -137,7 +137,7 @@ fn wrong_after(before: &Configuration, configuration: &Configuration) -> Option<
 
 /// While a server leads in a later term, an earlier leader no longer has a majority of its configuration in its own term or
 /// before: the two cannot both commit entries. (This fails when the group is split, long before two entries are committed)
-pub fn one_active_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn one_active_leader<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("only one leader can commit", move |view| {
         let leaders = || view.nodes::<N>().filter(|(_, node)| node.role() == Role::Leader);
@@ -169,7 +169,7 @@ pub fn one_active_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
 
 /// Only voters stand for election and lead: neither learners, nor servers that wait to be added, nor those that know that
 /// they were removed. A server that was a voter until an entry that may still be lost is one. (Dissertation, 4.2.2)
-pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn only_voters_campaign<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     let votes = |configuration: &Configuration, server: Address| {
         configuration.voters.contains(&server) || configuration.outgoing.contains(&server)
@@ -206,7 +206,7 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
 
 /// A leader promotes only learners that have all entries which it knows to be committed. This is a rule of the lab; the dissertation (4.2.1)
 /// tolerates a small lag.
-pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
+pub fn new_voters_have_caught_up<N: TestNode + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
     StepPredicate::new("new voters have caught up", move |step| {
         let leader = step.event.node();
@@ -232,7 +232,7 @@ pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPre
 
 /// If an administrator has the result `Ok` for a change of voters, the change is committed: its C<sub>new</sub> is in the
 /// logs of a majority of the new voters. Groups in which a server has discarded the beginning of its log are not judged.
-pub fn finished_changes_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn finished_changes_are_committed<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("acknowledged membership changes are stored on a majority", move |view| {
         for worker in view.workers() {
@@ -271,7 +271,10 @@ pub fn finished_changes_are_committed<N: Node + Inspect>(group: &Group<N>) -> Pr
 }
 
 /// No log has a change more often than `commands`, those of all administrators, ask for it. Changes inside a snapshot are not seen.
-pub fn changes_happen_once<N: Node + Inspect>(group: &Group<N>, commands: Vec<AdminCommand>) -> Predicate {
+pub fn changes_happen_once<N: TestNode + Inspect>(
+    group: &Group<N>,
+    commands: Vec<AdminCommand>,
+) -> Predicate {
     let group = group.clone();
     Predicate::for_each("an administrator's command is executed once", move |server: Address, node: &N| {
         let mut unused: Vec<&AdminCommand> = commands.iter().collect();

@@ -1,9 +1,9 @@
 //! Explains a commit during an earlier leader's lease, by the leases and waits of the path. It decides no points.
 
+use framework::Address;
 use framework::testing::predicate::trial::{deliver, fire};
 use framework::testing::predicate::{Breach, Execution};
-use framework::testing::{Event, PendingTimer};
-use framework::{Address, Node};
+use framework::testing::{Event, PendingTimer, TestNode};
 
 use crate::inspect::{Inspect, Role};
 
@@ -23,7 +23,7 @@ struct Overlap<'p, 'a, N> {
 }
 
 /// Returns the step to blame if a server reads alone after an event, although a later leader has committed more than it knows.
-pub(super) fn explain<N: Node + Inspect>(
+pub(super) fn explain<N: TestNode + Inspect>(
     path: &Execution<'_>,
     number: usize,
     reads_alone: ReadsAlone<N>,
@@ -49,7 +49,7 @@ pub(super) fn explain<N: Node + Inspect>(
 }
 
 /// Runs the handler of a message or a timer on a copy of a server. Returns the timers that it sets.
-fn run<N: Node>(copy: &mut N, event: &Event) -> Option<Vec<PendingTimer>> {
+fn run<N: TestNode>(copy: &mut N, event: &Event) -> Option<Vec<PendingTimer>> {
     let handled = match event {
         Event::Deliver(envelope) => deliver(copy, envelope)?,
         Event::Fire { node, timer } => fire(copy, *node, &timer.timer)?,
@@ -60,14 +60,14 @@ fn run<N: Node>(copy: &mut N, event: &Event) -> Option<Vec<PendingTimer>> {
 }
 
 /// Whether an event sets a timer. One that replaces an equal timer shows only in the effects of the handler.
-fn sets<N: Node>(path: &Execution<'_>, number: usize, timer: &PendingTimer) -> bool {
+fn sets<N: TestNode>(path: &Execution<'_>, number: usize, timer: &PendingTimer) -> bool {
     let (event, before) = (path.event(number), path.after(number - 1));
     let again = || run(&mut before.node::<N>(event.node())?.clone(), event);
     path.after(number).timers(event.node()).contains(timer)
         && (!before.timers(event.node()).contains(timer) || again().is_some_and(|set| set.contains(timer)))
 }
 
-impl<'a, N: Node + Inspect> Overlap<'_, 'a, N> {
+impl<'a, N: TestNode + Inspect> Overlap<'_, 'a, N> {
     fn at(&self, number: usize, server: Address) -> Option<&'a N> {
         self.path.after(number).node(server)
     }

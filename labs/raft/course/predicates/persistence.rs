@@ -1,7 +1,7 @@
 //! The persisted state of servers, compared with their current state.
 
-use framework::testing::{Event, Outcome, Predicate, StepPredicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Event, Outcome, Predicate, StepPredicate, TestNode};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::{Group, describe};
@@ -11,7 +11,7 @@ use crate::predicates::{Group, describe};
 ///
 /// It is a rule of this lab that everything is saved when a handler ends. In general it has to be saved before a message is
 /// sent that depends on it. (Figure 2, "Updated on stable storage before responding to RPCs")
-pub fn durable_state_is_current<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn durable_state_is_current<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::for_each_with_durable("term, vote and log are persisted", move |server, node: &N, durable| {
         let Some(after) = group.restarted(server, durable) else { return Outcome::holds() };
@@ -56,7 +56,7 @@ pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, Str
 
 /// A crash breaks no promise: after a restart the term is at least as late, the vote of the same term is the same, and the
 /// log has the committed entries.
-pub fn durable_state_survives<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
+pub fn durable_state_survives<N: TestNode + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
     StepPredicate::new("term, vote and committed entries survive a crash", move |step| {
         let server: Address = step.event.node();

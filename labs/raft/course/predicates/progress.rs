@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use framework::testing::{Guidance, Healing, Outcome, Shape, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Guidance, Healing, Outcome, Shape, TestNode, View};
 
 use crate::admin::{AdminCommand, AdminResponse};
+use crate::design::Timeouts;
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
 use crate::predicates::situations::observe_office;
@@ -14,9 +15,8 @@ use crate::predicates::{Group, term_at};
 /// The time for which a leader has to stay: several election timeouts of any design.
 const STABLE: Duration = Duration::from_secs(2);
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// Returns the guidance for part 2: a connected majority elects a leader, and all of it is in that leader's term.
-    #[inline(never)]
     pub fn election_guidance(&self) -> Guidance {
         let members = self.bootstrap.clone();
         let healing = Healing::new("a connected majority follows one leader")
@@ -35,15 +35,13 @@ impl<N: Node + Inspect> Group<N> {
 
     /// Returns the guidance for later parts. A connected majority also answers clients and finishes a membership change, and
     /// every connected member applies what the leader has committed.
-    #[inline(never)]
-    pub fn guidance(&self) -> Guidance {
-        self.observing().with_healing(self.healing()).abstracting(describe_shape::<N>)
+    pub fn guidance(&self, timeouts: Timeouts) -> Guidance {
+        self.observing(timeouts).with_healing(self.healing()).abstracting(describe_shape::<N>)
     }
 
     /// Returns the same for a group with check-quorum whose members stay. A leader that a majority answers also stays, whatever
     /// the other servers send. (Part 7)
-    #[inline(never)]
-    pub fn stable_guidance(&self) -> Guidance {
+    pub fn stable_guidance(&self, timeouts: Timeouts) -> Guidance {
         let is_alone = self.servers.len() == 1;
         let healing = self.healing().then_stable("the leader", STABLE, move |view, connected| {
             let leaders =
@@ -51,14 +49,14 @@ impl<N: Node + Inspect> Group<N> {
             leaders.map(|(_, node)| node.current_term()).max()
         });
         // Candidates are the servers that can disturb a leader.
-        self.observing().with_healing(healing).abstracting(|node: &N, shape| {
+        self.observing(timeouts).with_healing(healing).abstracting(|node: &N, shape| {
             describe_shape(node, shape.fact(node.role() == Role::Candidate));
         })
     }
 
-    pub(super) fn observing(&self) -> Guidance {
+    pub(super) fn observing(&self, timeouts: Timeouts) -> Guidance {
         let group = self.clone();
-        Guidance::default().observing(move |past, seen| group.observe(past, seen))
+        Guidance::default().observing(move |past, seen| group.observe(past, seen, timeouts))
     }
 
     fn healing(&self) -> Healing {
@@ -171,12 +169,12 @@ fn awaits_transfer(view: &View<'_>, node: Address) -> bool {
     matches!(command, Some(AdminCommand::TransferLeadership(_)))
 }
 
-fn among<'a, N: Node>(view: &View<'a>, connected: &[Address]) -> impl Iterator<Item = (Address, &'a N)> {
+fn among<'a, N: TestNode>(view: &View<'a>, connected: &[Address]) -> impl Iterator<Item = (Address, &'a N)> {
     view.nodes::<N>().filter(|(server, _)| connected.contains(server))
 }
 
 /// Holds if a connected server leads, and the one with the latest term has no `problem`.
-fn with_leader<N: Node + Inspect>(
+fn with_leader<N: TestNode + Inspect>(
     view: &View<'_>,
     connected: &[Address],
     problem: impl FnOnce((Address, &N)) -> Option<Outcome>,

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::TestNode;
 
 use crate::configuration::{Configuration, numbers};
 use crate::inspect::{EntryKind, Inspect};
@@ -69,7 +70,7 @@ pub(crate) fn configurations<N: Inspect + ?Sized>(node: &N) -> impl Iterator<Ite
     )
 }
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// Returns the configuration that commits the entry at `index` of a log, which is the newest up to there, and the index of
     /// its own entry, 0 if it is the first one of the group. A leader that commits the entry under a later configuration has
     /// had a majority of this one, too; but see [`is_stored`](Self::is_stored). `None` if the configuration was discarded,

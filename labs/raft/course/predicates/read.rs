@@ -3,10 +3,10 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use clientserver::KvCommand;
+use framework::Address;
 use framework::sorted::SortedMap;
 use framework::testing::predicate::trial::{Handled, ask, deliver};
-use framework::testing::{Outcome, Predicate, View};
-use framework::{Address, Client};
+use framework::testing::{AnyClient as _, Outcome, Predicate, View};
 
 use crate::configuration::{Configuration, numbers};
 use crate::design::Design;
@@ -88,7 +88,7 @@ fn answers<D: Design>(
         let to = envelope.to;
         if to == reader {
             client = deliver(&client, &envelope)?.node;
-            if client.response().is_some() {
+            if client.last_response().is_some() {
                 return Some(envelope.from);
             }
         } else if let Some(node) = changed.get(&to).or(servers.get(&to).copied()) {

@@ -1,14 +1,14 @@
 //! The situations of a server that guided searches count. They decide no verdict, so they may be imprecise for some designs.
 
 use clientserver::{MemberChange, delivers_snapshot, observe_request};
-use framework::testing::{Event, Observation};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Event, Observation, TestNode};
 
 use crate::admin::AdminCommand;
+use crate::design::Timeouts;
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::configurations;
 use crate::predicates::{Group, term_at};
-use crate::timer::ELECTION_TIMEOUT;
 
 /// The role and the term of a server before an event.
 #[derive(Clone, Copy, Default)]
@@ -44,7 +44,7 @@ struct Leading {
 }
 
 /// Observes what part 2 has. Returns whether the role of the server has changed.
-pub(super) fn observe_office<N: Node + Inspect>(past: &mut Office, seen: &mut Observation<'_>) -> bool {
+pub(super) fn observe_office<N: TestNode + Inspect>(past: &mut Office, seen: &mut Observation<'_>) -> bool {
     let Some(node) = seen.view.node::<N>(seen.event.node()) else { return false };
     let (role, term) = (node.role(), node.current_term());
     let before = std::mem::replace(past, Office { role: Some(role), term });
@@ -71,9 +71,9 @@ pub(super) fn observe_office<N: Node + Inspect>(past: &mut Office, seen: &mut Ob
     true
 }
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// Observes a server of parts 3 to 9.
-    pub(super) fn observe(&self, past: &mut Past, seen: &mut Observation<'_>) {
+    pub(super) fn observe(&self, past: &mut Past, seen: &mut Observation<'_>, timeouts: Timeouts) {
         let server = seen.event.node();
         let Some(node) = seen.view.node::<N>(server) else { return };
         let before = *past;
@@ -113,7 +113,7 @@ impl<N: Node + Inspect> Group<N> {
         past.setback.inspect(|setback| _ = seen.is(setback, true));
         observe_lease(past, seen);
         if leads {
-            observe_leader(&mut past.leading, seen, node, past.last > before.last);
+            observe_leader(&mut past.leading, seen, node, past.last > before.last, timeouts);
         }
     }
 
@@ -171,8 +171,10 @@ fn observe_leader<N: Inspect>(
     seen: &mut Observation<'_>,
     node: &N,
     has_appended: bool,
+    timeouts: Timeouts,
 ) {
-    let is_timeout = matches!(seen.event, Event::Fire { timer, .. } if timer.length.at_least() >= *ELECTION_TIMEOUT.start());
+    let is_timeout =
+        matches!(seen.event, Event::Fire { timer, .. } if timer.length.at_least() >= timeouts.election);
     if leading.is_transferring && (is_timeout || has_appended) {
         (leading.is_transferring, leading.has_aborted_transfer) = (false, true);
     }

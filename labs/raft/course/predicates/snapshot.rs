@@ -1,8 +1,8 @@
 //! Snapshots, compared with the rest of the log and with the other servers. (Part 5; section 7)
 
 use clientserver::KvStore;
-use framework::testing::{Outcome, Predicate, StepPredicate, encode};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, StepPredicate, TestNode, encode};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect};
@@ -10,7 +10,7 @@ use crate::predicates::{Group, term_at};
 
 /// The entries that a server has discarded are in its snapshot, and the entries in its snapshot are applied. Entries that it
 /// keeps although the snapshot covers them end with the same term as the snapshot.
-pub fn snapshot_in_order<N: Node + Inspect>() -> Predicate {
+pub fn snapshot_in_order<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each(
         "a snapshot covers all discarded entries and only applied ones",
         |server: Address, node: &N| match out_of_order(server, node) {
@@ -50,7 +50,7 @@ fn out_of_order(server: Address, node: &impl Inspect) -> Option<String> {
 ///
 /// A leader appends entries of its own term, which is later than the earlier ones of its log, so this is true of every log. A
 /// tail that was kept although it follows another entry breaks it.
-pub fn terms_grow_along_a_log<N: Node + Inspect>() -> Predicate {
+pub fn terms_grow_along_a_log<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("terms never decrease along a log", |server: Address, node: &N| {
         let mut before = node.snapshot().map_or((0, 0), |snapshot| {
             if snapshot.last_included_index < node.first_index() {
@@ -86,7 +86,7 @@ pub fn terms_grow_along_a_log<N: Node + Inspect>() -> Predicate {
 
 /// The last entry that a snapshot replaces is the one that others have committed there, and its configuration is the newest
 /// up to there. (Figure 3, State Machine Safety, for snapshots)
-pub fn snapshots_agree<N: Node + Inspect>() -> Predicate {
+pub fn snapshots_agree<N: TestNode + Inspect>() -> Predicate {
     fn check<N: Inspect>((a, first): (Address, &N), (b, second): (Address, &N)) -> Outcome {
         let Some(snapshot) = first.snapshot() else { return Outcome::holds() };
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
@@ -147,16 +147,16 @@ fn newest_up_to(node: &impl Inspect, index: u64) -> Option<Option<&Configuration
 /// [`snapshot_every`](crate::Options::snapshot_every).
 ///
 /// This is a rule of this lab; the paper leaves open when a server compacts its log.
-pub fn logs_are_compacted<N: Node + Inspect>(snapshot_every: u64) -> Predicate {
+pub fn logs_are_compacted<N: TestNode + Inspect>(snapshot_every: u64) -> Predicate {
     compacted::<N>(snapshot_every, |_| true)
 }
 
 /// The same for the servers that have a snapshot, since later parts do not need part 5.
-pub(super) fn logs_stay_compacted<N: Node + Inspect>(snapshot_every: u64) -> Predicate {
+pub(super) fn logs_stay_compacted<N: TestNode + Inspect>(snapshot_every: u64) -> Predicate {
     compacted::<N>(snapshot_every, |node| node.snapshot().is_some())
 }
 
-fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) -> Predicate {
+fn compacted<N: TestNode + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) -> Predicate {
     Predicate::for_each("logs are compacted", move |server: Address, node: &N| {
         let kept = (node.last_applied() + 1).saturating_sub(node.first_index());
         if kept <= 2 * snapshot_every || !applies(node) {
@@ -173,7 +173,7 @@ fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) ->
 }
 
 /// While a server is up, a snapshot is never replaced by an older one, and discarded entries do not come back.
-pub fn snapshots_never_get_older<N: Node + Inspect>() -> StepPredicate {
+pub fn snapshots_never_get_older<N: TestNode + Inspect>() -> StepPredicate {
     let end = |node: &N| node.snapshot().map_or(0, |snapshot| snapshot.last_included_index);
     StepPredicate::for_each(
         "the snapshot index and the first log index never decrease",
@@ -203,7 +203,7 @@ pub fn snapshots_never_get_older<N: Node + Inspect>() -> StepPredicate {
 /// own `recover`.
 ///
 /// A server may save a compacted log at any time, as long as the saved parts fit together.
-pub fn snapshot_is_persisted<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+pub fn snapshot_is_persisted<N: TestNode + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::for_each_with_durable("snapshots are persisted", move |server, node: &N, durable| {
         if node.snapshot().is_none() {

@@ -1,14 +1,14 @@
 //! The effects that one event must not have on a server.
 
-use framework::testing::{Event, Outcome, Step, StepPredicate};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Event, Outcome, Step, StepPredicate, TestNode};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
 use crate::predicates::{Group, describe, describe_at, term_at};
 
 /// A server's term never decreases. (Figure 2, "increases monotonically")
-pub fn terms_never_decrease<N: Node + Inspect>() -> StepPredicate {
+pub fn terms_never_decrease<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("terms never decrease", |server, before: &N, after: &N, _| {
         let (old, new) = (before.current_term(), after.current_term());
         if new >= old {
@@ -22,7 +22,7 @@ pub fn terms_never_decrease<N: Node + Inspect>() -> StepPredicate {
 /// A server that has voted in a term does not vote for another, and does not forget its vote. (Section 5.2)
 ///
 /// In a term in which it has not voted, a server may vote at any time, even for a server that leads already.
-pub fn one_vote_a_term<N: Node + Inspect>() -> StepPredicate {
+pub fn one_vote_a_term<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("at most one vote per term", |server, before: &N, after: &N, _| {
         let term = before.current_term();
         let Some(first) = before.voted_for() else { return Outcome::holds() };
@@ -39,7 +39,7 @@ pub fn one_vote_a_term<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// Only a candidate becomes leader. In a group of one, a server may do both in one step.
-pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
+pub fn leaders_were_candidates<N: TestNode + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
     StepPredicate::for_each("only a candidate becomes leader", move |server, before: &N, after: &N, _| {
         let new_leader = after.role() == Role::Leader
@@ -69,7 +69,7 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
 }
 
 /// `commit_index` never decreases. After a restart it may begin at 0 again. (Figure 2, "increases monotonically")
-pub fn commit_index_never_decreases<N: Node + Inspect>() -> StepPredicate {
+pub fn commit_index_never_decreases<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("commit_index never decreases", |server, before: &N, after: &N, _| {
         let (old, new) = (before.commit_index(), after.commit_index());
         if new >= old {
@@ -81,7 +81,7 @@ pub fn commit_index_never_decreases<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// An entry that a server knows to be committed stays in its log, unchanged.
-pub fn committed_entries_never_change<N: Node + Inspect>() -> StepPredicate {
+pub fn committed_entries_never_change<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("committed entries never change", |server, before: &N, after: &N, _| {
         let first = before.first_index().max(after.first_index());
         match (first..=before.commit_index()).find(|index| before.entry(*index) != after.entry(*index)) {
@@ -100,7 +100,7 @@ pub fn committed_entries_never_change<N: Node + Inspect>() -> StepPredicate {
 /// AppendEntries, receiver 3)
 ///
 /// This fails with three servers, while the loss of a committed entry may take five servers and three elections.
-pub fn matching_entries_stay<N: Node + Inspect>() -> StepPredicate {
+pub fn matching_entries_stay<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::new("a follower removes only entries that its leader lacks", |step| {
         let Event::Deliver(envelope) = step.event else { return Outcome::holds() };
         let (leader, server) = (envelope.from, envelope.to);
@@ -124,7 +124,7 @@ pub fn matching_entries_stay<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// A leader only adds entries to its log. (Figure 3, Leader Append-Only)
-pub fn leader_append_only<N: Node + Inspect>() -> StepPredicate {
+pub fn leader_append_only<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("leader append-only", |server, before: &N, after: &N, _| {
         let term = before.current_term();
         let stays =
@@ -147,7 +147,7 @@ pub fn leader_append_only<N: Node + Inspect>() -> StepPredicate {
 
 /// A leader commits by counting replicas only up to an entry of its own term; earlier entries are committed with it. (Section
 /// 5.4.2, Figure 8)
-pub fn only_own_term_is_counted<N: Node + Inspect>() -> StepPredicate {
+pub fn only_own_term_is_counted<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each(
         "a leader counts replicas only for entries of its current term",
         |server, before: &N, after: &N, _| {
@@ -176,7 +176,7 @@ pub fn only_own_term_is_counted<N: Node + Inspect>() -> StepPredicate {
 ///
 /// The stronger "the leader of its term is the first to have a new entry" is false: the leader may have lost an entry that a
 /// message still carries.
-pub fn entries_are_made_by_leaders<N: Node + Inspect>() -> StepPredicate {
+pub fn entries_are_made_by_leaders<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("only leaders create entries", |server, before: &N, after: &N, event| {
         // All servers have the label `server`; every other sender is a client.
         let from_server = matches!(event, Event::Deliver(e) if e.from.label() == server.label());
@@ -216,7 +216,7 @@ fn may_release_events(event: &Event) -> bool {
 
 /// `last_applied` never decreases while a server is up: no entry is applied again. (The result of the applied entries is
 /// checked by [`store_matches_log`](crate::predicates::store_matches_log).)
-pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
+pub fn last_applied_never_decreases<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("last_applied never decreases", |server, before: &N, after: &N, _| {
         let (old, new) = (before.last_applied(), after.last_applied());
         if new >= old {
@@ -230,7 +230,7 @@ pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// A timeout after which a server asks for pre-votes leaves its term as it is. (Part 7)
-pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
+pub fn pre_votes_keep_the_term<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::for_each("a pre-vote does not change the term", |server, before: &N, after: &N, event| {
         let (old, new) = (before.current_term(), after.current_term());
         let is_timeout = matches!(event, Event::Fire { .. }) && !may_release_events(event);
@@ -242,7 +242,7 @@ pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
     })
 }
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// A server's term rises by an election of its own, or to a term that another server has reached. (Figure 2, All Servers)
     pub(super) fn terms_have_a_source(&self) -> StepPredicate {
         let group = self.clone();
@@ -269,7 +269,7 @@ impl<N: Node + Inspect> Group<N> {
 }
 
 /// A vote goes to a server that has reached its term. (Figure 2, RequestVote, receiver 1)
-pub(super) fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
+pub(super) fn votes_follow_requests<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::new("a vote in term T goes to a candidate that has reached term T", |step| {
         let behind = || {
             let (server, before, after) = changed::<N>(step)?;
@@ -288,7 +288,7 @@ pub(super) fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// A message from a server in an earlier term changes neither term nor role. Only pre-votes count across terms. (Section 5.1)
-pub(super) fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate {
+pub(super) fn stale_servers_change_nothing<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::new("a stale message changes neither term nor role", |step| {
         let disturbed = || {
             let Event::Deliver(envelope) = step.event else { return None };
@@ -311,7 +311,7 @@ pub(super) fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate
 }
 
 /// Returns the server of a step, before and after it, if it is up in both states.
-fn changed<'a, N: Node>(step: &Step<'a>) -> Option<(Address, &'a N, &'a N)> {
+fn changed<'a, N: TestNode>(step: &Step<'a>) -> Option<(Address, &'a N, &'a N)> {
     let server = step.event.node();
     Some((server, step.before.node(server)?, step.after.node(server)?))
 }

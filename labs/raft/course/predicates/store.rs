@@ -2,8 +2,8 @@
 
 use clientserver::{KvCommand, KvResponse, KvStore};
 use framework::sorted::SortedMap;
-use framework::testing::{Outcome, Predicate, encode};
-use framework::{Address, Application, Node};
+use framework::testing::{Outcome, Predicate, TestNode, encode};
+use framework::{Address, Application};
 
 use crate::inspect::{EntryKind, EntryView, Inspect};
 
@@ -11,7 +11,7 @@ use crate::inspect::{EntryKind, EntryView, Inspect};
 ///
 /// The log is replayed here, by a few lines that do not use a solution's store or session table. Servers that have
 /// discarded the beginning of their log are not judged.
-pub fn store_matches_log<N: Node + Inspect>() -> Predicate {
+pub fn store_matches_log<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each("the store matches the applied log entries", |server: Address, node: &N| {
         if node.first_index() > 1 {
             return Outcome::holds();
@@ -64,7 +64,7 @@ pub(super) fn wrong_value(
 
 /// Two servers that have applied the same number of entries have equal stores. (The effect of Figure 3, State Machine
 /// Safety)
-pub fn stores_agree<N: Node + Inspect>() -> Predicate {
+pub fn stores_agree<N: TestNode + Inspect>() -> Predicate {
     Predicate::for_each_pair("stores agree", |(a, first): (Address, &N), (b, second): (Address, &N)| {
         let applied = first.last_applied();
         if applied != second.last_applied() {

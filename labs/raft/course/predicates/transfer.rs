@@ -1,8 +1,8 @@
 //! Leadership transfer, recognized by its effect, since tests know no message of a solution. (Part 7)
 
+use framework::Address;
 use framework::testing::predicate::trial::{Handled, deliver};
-use framework::testing::{Envelope, Event, Outcome, Step, StepPredicate};
-use framework::{Address, Node};
+use framework::testing::{Envelope, Event, Outcome, Step, StepPredicate, TestNode};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
@@ -12,7 +12,7 @@ use crate::predicates::term_at;
 /// too short to win.
 ///
 /// Both halves are tried on copies of the servers. Timers are not judged, because one may abort the transfer.
-pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
+pub fn handover_stops_commands<N: TestNode + Inspect>() -> StepPredicate {
     StepPredicate::new("a leader accepts no commands during a leadership transfer", |step| {
         let leader = step.event.node();
         let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
@@ -42,7 +42,7 @@ pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// Returns the leader after a step, and the server that a message of this step would turn into a candidate.
-fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> {
+fn handover<'a, N: TestNode + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> {
     let Event::Deliver(envelope) = step.event else { return None };
     let leader = envelope.to;
     // A leader that leaves the group may hand over without a transfer.

@@ -9,6 +9,7 @@ mod watched;
 use std::marker::PhantomData;
 
 use clap::Command;
+use framework::Node;
 use framework::testing::{Lab, Predicate};
 use job::Job;
 use prove::{Arguments, Provable, System};
@@ -47,7 +48,7 @@ impl<'a, D> Proofs<'a, D> {
     }
 }
 
-impl<D: Reconfigurable + Default> Provable for Proofs<'_, D> {
+impl<D: Reconfigurable<Server: Node> + Default> Provable for Proofs<'_, D> {
     fn lab(&self) -> &dyn Lab {
         self.lab
     }

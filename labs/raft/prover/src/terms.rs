@@ -7,7 +7,7 @@ use std::sync::Arc;
 use framework::testing::{AnyNode, CommandParser, LabOptions, Predicate, View, guard};
 use framework::{Address, Node};
 use prover::{Problem, Protocol, Reads, Standing};
-use raft::{AdminCommand, AdminParser, Inspect, Raft, Reconfigurable, Role};
+use raft::{AdminCommand, AdminParser, Inspect, RaftLab, Reconfigurable, Role};
 
 use crate::systems::numbers;
 use crate::watched::{Facet, Watched, Watching};
@@ -28,15 +28,15 @@ pub struct Bounds {
 /// # Errors
 ///
 /// When the options describe no system.
-pub fn problem<D: Reconfigurable + Default>(
+pub fn problem<D: Reconfigurable<Server: Node> + Default>(
     design: D,
     options: &LabOptions,
     bounds: Bounds,
 ) -> Result<Problem, String> {
-    let mut scenario = Raft::scenario_of(&Watching(design), options)?;
+    let mut scenario = RaftLab::scenario_of(&Watching(design), options)?;
     scenario.goals = goals::<Watched<D::Server>>(scenario.goals, options, bounds.max_log);
 
-    let needs_log = Raft::part_of(options)? != Some(2);
+    let needs_log = RaftLab::part_of(options)? != Some(2);
     let terms = Terms::<D::Server> { needs_log, max_log: bounds.max_log, server: PhantomData };
     Ok(Problem {
         scenario,

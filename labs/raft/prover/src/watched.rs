@@ -192,7 +192,7 @@ impl<N: Node> Node for Watched<N> {
 #[derive(Default)]
 pub(crate) struct Watching<D>(pub(crate) D);
 
-impl<D: Design> Design for Watching<D> {
+impl<D: Design<Server: Node>> Design for Watching<D> {
     type Server = Watched<D::Server>;
     type Client = D::Client;
 
@@ -203,9 +203,13 @@ impl<D: Design> Design for Watching<D> {
     fn client(&self, servers: &[Address]) -> D::Client {
         self.0.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        self.0.timeouts()
+    }
 }
 
-impl<D: Reconfigurable> Reconfigurable for Watching<D> {
+impl<D: Reconfigurable<Server: Node>> Reconfigurable for Watching<D> {
     type Admin = D::Admin;
 
     fn admin(&self, servers: &[Address]) -> D::Admin {

@@ -2,10 +2,11 @@
 //! Tests of the lab itself: the reference, the predicates, and other designs.
 #![cfg(test)]
 
+mod boxed;
 mod changes;
 mod confchange;
 mod configurations;
-mod erased;
+mod lab;
 mod labels;
 mod members;
 mod predicates;

@@ -485,7 +485,7 @@ fn leaders_were_candidates() {
 
 #[test]
 fn progress_is_demanded_only_if_a_connected_voter_is_electable() {
-    let guidance = group(4).guidance();
+    let guidance = group(4).guidance(raft::Design::timeouts(&raft::Handout));
     // server2 does not know that it votes, so it never campaigns; server1 and server3 need its vote.
     let is_demanded = |log| {
         let voter = fake(1, "1a").among(&[1, 2, 3, 4]);

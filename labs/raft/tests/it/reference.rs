@@ -182,6 +182,10 @@ impl Design for Pipelined {
     fn client(&self, servers: &[Address]) -> RaftClient {
         Handout.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        Handout.timeouts()
+    }
 }
 
 /// Entries that are sent ahead get lost, come twice, and meet servers that have crashed.

@@ -104,6 +104,10 @@ impl Design for Without {
     fn client(&self, servers: &[Address]) -> RaftClient {
         RaftClient::new(servers.to_vec())
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        raft::Handout.timeouts()
+    }
 }
 
 /// Three servers, and a client that is never done.

@@ -139,15 +139,14 @@ const EXPLAINED: [(&str, &str, &str, &str); 29] = [
 pub(crate) fn cases() -> Vec<Case> {
     let compared = MISTAKES.map(|(design, part, test)| {
         let name = format!("blocks::{design}::{part}::{}", &test[..3]);
-        Case::judged(&name, suite(design, part), Some(test), compare).with(DESIGN, design)
+        Case::judged(&name, suite(part), Some(test), compare).with(DESIGN, design)
     });
     let explained = EXPLAINED.into_iter().zip(1..).map(|((design, part, test, words), number)| {
         let name = format!("blocks::{design}::{part}::explained{number}");
-        Case::explained(&name, suite(design, part), test, words).with(DESIGN, design)
+        Case::explained(&name, suite(part), test, words).with(DESIGN, design)
     });
     let design = "batching+ComparesLengths";
-    let screen =
-        Case::judged("blocks::one_bug_takes_one_screen", suite(design, "part3"), None, takes_one_screen);
+    let screen = Case::judged("blocks::one_bug_takes_one_screen", suite("part3"), None, takes_one_screen);
     compared.into_iter().chain(explained).chain([screen.with(DESIGN, design)]).collect()
 }
 

@@ -85,6 +85,10 @@ impl Design for OtherDesign {
     fn client(&self, servers: &[Address]) -> Self::Client {
         self.0.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        self.0.timeouts()
+    }
 }
 
 impl Reconfigurable for OtherDesign {
@@ -109,6 +113,10 @@ impl Design for OtherLeases {
 
     fn client(&self, servers: &[Address]) -> Self::Client {
         self.0.client(servers)
+    }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        self.0.timeouts()
     }
 }
 
@@ -149,6 +157,10 @@ impl Design for Worthless {
 
     fn client(&self, servers: &[Address]) -> Self::Client {
         self.0.client(servers)
+    }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        self.0.timeouts()
     }
 }
 

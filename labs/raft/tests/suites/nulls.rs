@@ -231,6 +231,10 @@ impl Design for Null {
             timer_runs: false,
         }
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        raft::Handout.timeouts()
+    }
 }
 
 impl Reconfigurable for Null {

@@ -95,7 +95,7 @@ pub(crate) fn cases() -> Vec<Case> {
         for (flaw, likely) in bugs {
             for (base, _) in ALL.into_iter().chain(LIMITED).filter(|(_, design)| harms(*flaw, design)) {
                 let design = &format!("{base}+{flaw:?}");
-                let case = Case::killed(&format!("table::{design}::{part}"), suite(design, part), likely);
+                let case = Case::killed(&format!("table::{design}::{part}"), suite(part), likely);
                 cases.push(case.with(DESIGN, design));
             }
         }

@@ -5,8 +5,6 @@
 //! other correct designs and seeded bugs test the suites.
 
 pub mod guided;
-#[doc(hidden)]
-pub mod instances;
 mod setup;
 mod stage;
 

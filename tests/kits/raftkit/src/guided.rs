@@ -34,7 +34,7 @@ pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest)
     search.covering(plans(Family::Part(PART)), |search, plan| {
         let setup = Setup::<D>::with_options(plan.members, &plan.features, workloads(&plan.clients))?;
         check_part(search, plan, &setup, plan.crashes > 0 || PART == 5, Some(PART))?;
-        Ok(drawn(plan, setup.start_open(search)?, setup.group.guidance()))
+        Ok(drawn(plan, setup.start_open(search)?, setup.group.guidance(D::default().timeouts())))
     })
 }
 
@@ -48,8 +48,12 @@ pub fn transfers<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result
         let setup = administered::<D>(plan)?;
         check_everything(search, plan, &setup, plan.crashes > 0)?;
         // Later parts do not depend on part 7, so only its own test demands what check-quorum promises.
-        let guidance =
-            if plan.features.check_quorum { setup.group.stable_guidance() } else { setup.group.guidance() };
+        let (group, timeouts) = (&setup.group, D::default().timeouts());
+        let guidance = if plan.features.check_quorum {
+            group.stable_guidance(timeouts)
+        } else {
+            group.guidance(timeouts)
+        };
         Ok(drawn(plan, setup.start_open(search)?, guidance))
     })
 }
@@ -67,7 +71,7 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
         let setup = administered::<D>(plan)?;
         check_everything(search, plan, &setup, plan.crashes > 0)?;
         // A server that waits to be added need not set a timer.
-        Ok(drawn(plan, setup.initial(search)?, setup.group.guidance()))
+        Ok(drawn(plan, setup.initial(search)?, setup.group.guidance(D::default().timeouts())))
     })
 }
 

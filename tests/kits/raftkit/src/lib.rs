@@ -19,15 +19,13 @@
 //!     let led = predicates::leads::<D::Server>(S1);
 //!     setup.election_stage(search, "server1 is leader").delivery(only(&[S1, S2, S3], &[S1])).goal(led).from(&start)
 //! }
-//! # let _ = t08::<raft::Handout>;
+//! # let _ = t08::<raft::Installed>;
 //! ```
 //!
 //! See also [`Setup`] for systems and their properties, [`Setup::changing`] for groups whose members change,
 //! [`only`] and [`alone`] for the network of a stage, [`Script`] for stages that follow each other, [`elect`] for runs.
 
 pub mod guided;
-#[doc(hidden)]
-pub mod instances;
 mod members;
 mod run;
 #[doc(hidden)]

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use clientserver::KvWorkload;
+use framework::Address;
 use framework::testing::predicate::client_has_results;
-use framework::testing::{Outcome, Predicate, System, Workload};
-use framework::{Address, Node};
+use framework::testing::{Outcome, Predicate, System, TestNode, Workload};
 use raft::predicates::{Group, leads};
 use raft::{AdminParser, Configuration, EntryKind, Inspect, Options, Reconfigurable, Role, add_servers};
 use runner::Settings;
@@ -89,7 +89,7 @@ fn is_like(configuration: &Configuration, wanted: &Configuration) -> bool {
 }
 
 /// A property of one server that is up.
-pub fn about<N: Node + Inspect>(
+pub fn about<N: TestNode + Inspect>(
     server: Address,
     name: impl fmt::Display,
     check: impl Fn(&N) -> bool + Send + Sync + 'static,
@@ -115,7 +115,7 @@ pub fn about<N: Node + Inspect>(
 }
 
 /// The newest configuration of `server` is like this one.
-pub fn uses<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+pub fn uses<N: TestNode + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
     about(server, format!("{server} uses {wanted}"), move |node: &N| {
         node.configuration().is_some_and(|used| is_like(used, &wanted))
@@ -135,25 +135,25 @@ fn places<'a, N: Inspect>(node: &'a N, wanted: &'a Configuration) -> impl Iterat
 }
 
 /// `server` has a configuration like this one in its log or its snapshot.
-pub fn has<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+pub fn has<N: TestNode + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
     about(server, format!("{server} has {wanted}"), move |node: &N| places(node, &wanted).next().is_some())
 }
 
 /// All of `servers` have a configuration like this one.
-pub fn all_have<N: Node + Inspect>(servers: &[Address], wanted: &Configuration) -> Predicate {
+pub fn all_have<N: TestNode + Inspect>(servers: &[Address], wanted: &Configuration) -> Predicate {
     let all = servers.iter().map(|server| has::<N>(*server, wanted));
     all.reduce(|all, one| all.and(&one)).unwrap_or_else(Predicate::always)
 }
 
 /// None of `servers` has a configuration like this one.
-pub fn none_has<N: Node + Inspect>(servers: &[Address], wanted: &Configuration) -> Predicate {
+pub fn none_has<N: TestNode + Inspect>(servers: &[Address], wanted: &Configuration) -> Predicate {
     let all = servers.iter().map(|server| has::<N>(*server, wanted).not());
     all.reduce(|all, one| all.and(&one)).unwrap_or_else(Predicate::always)
 }
 
 /// `server` knows a configuration like this one to be committed.
-pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+pub fn knows<N: TestNode + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
     about(server, format!("{server} knows that the configuration {wanted} is committed"), move |node: &N| {
         places(node, &wanted).any(|index| index <= node.commit_index())
@@ -162,7 +162,7 @@ pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Pred
 
 /// `server` has a configuration like this one, and some server knows it to be committed. A leader that leaves need not tell the
 /// others, so a stage that allows no further election cannot ask that a follower [`knows`].
-pub fn is_committed<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+pub fn is_committed<N: TestNode + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let (stored, wanted) = (has::<N>(server, wanted), wanted.clone());
     stored.and(&Predicate::holds("some server has committed the configuration", move |view| {
         view.nodes::<N>().any(|(_, node)| places(node, &wanted).any(|index| index <= node.commit_index()))
@@ -170,7 +170,7 @@ pub fn is_committed<N: Node + Inspect>(server: Address, wanted: &Configuration) 
 }
 
 /// The snapshot of `server` has a configuration like this one.
-pub fn snapshot_has<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+pub fn snapshot_has<N: TestNode + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
     about(server, format!("the snapshot of {server} has {wanted}"), move |node: &N| {
         let configuration = node.snapshot().and_then(|snapshot| snapshot.configuration);
@@ -179,14 +179,14 @@ pub fn snapshot_has<N: Node + Inspect>(server: Address, wanted: &Configuration) 
 }
 
 /// `learner` is a learner in the configuration that `server` uses.
-pub fn has_learner<N: Node + Inspect>(server: Address, learner: Address) -> Predicate {
+pub fn has_learner<N: TestNode + Inspect>(server: Address, learner: Address) -> Predicate {
     about(server, format!("{learner} is a learner for {server}"), move |node: &N| {
         node.configuration().is_some_and(|configuration| configuration.learners.contains(&learner))
     })
 }
 
 /// `server` has some joint configuration.
-pub fn has_joint<N: Node + Inspect>(server: Address) -> Predicate {
+pub fn has_joint<N: TestNode + Inspect>(server: Address) -> Predicate {
     about(server, format!("{server} has a joint configuration"), |node: &N| {
         (node.first_index()..=node.last_index()).any(|index| {
             matches!(node.entry(index).map(|entry| entry.kind),
@@ -196,19 +196,19 @@ pub fn has_joint<N: Node + Inspect>(server: Address) -> Predicate {
 }
 
 /// `server` is a follower.
-pub fn follows<N: Node + Inspect>(server: Address) -> Predicate {
+pub fn follows<N: TestNode + Inspect>(server: Address) -> Predicate {
     about(server, format!("{server} is a follower"), |node: &N| node.role() == Role::Follower)
 }
 
 /// `server` is in no term after `term`.
-pub fn stays_in_term<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
+pub fn stays_in_term<N: TestNode + Inspect>(server: Address, term: u64) -> Predicate {
     about(server, format!("the term of {server} does not rise above {term}"), move |node: &N| {
         node.current_term() <= term
     })
 }
 
 /// `server` has the log of `leader`, up to the end.
-pub fn has_log_of<N: Node + Inspect>(server: Address, leader: Address) -> Predicate {
+pub fn has_log_of<N: TestNode + Inspect>(server: Address, leader: Address) -> Predicate {
     Predicate::holds(format!("{server} has the whole log of {leader}"), move |view| {
         let (Some(node), Some(other)) = (view.node::<N>(server), view.node::<N>(leader)) else {
             return false;
@@ -217,7 +217,7 @@ pub fn has_log_of<N: Node + Inspect>(server: Address, leader: Address) -> Predic
     })
 }
 
-impl<N: Node + Inspect> Script<'_, N> {
+impl<N: TestNode + Inspect> Script<'_, N> {
     /// `leader` is leader, an entry of its term is committed, `learners` are added one after the other by the first
     /// administrator's requests, and have the leader's log. Only `majority` of the members take part.
     ///

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use clientserver::KvCommand;
-use framework::testing::{Outcome, Predicate, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode, View};
 use raft::{Design, Inspect, Role};
 use runner::{Interactive, Run};
 use storekit::LONG;
@@ -23,20 +23,20 @@ pub struct Elected {
 }
 
 /// All servers that are leader, in any term. A leader that is cut off does not know that there is another one.
-pub fn leaders<N: Node + Inspect>(view: &View<'_>) -> Vec<Elected> {
+pub fn leaders<N: TestNode + Inspect>(view: &View<'_>) -> Vec<Elected> {
     let nodes = view.nodes::<N>().filter(|(_, node)| node.role() == Role::Leader);
     nodes.map(|(leader, node)| Elected { leader, term: node.current_term() }).collect()
 }
 
 /// The number of entries that some server may still have to catch up with.
-pub(crate) fn backlog<N: Node + Inspect>(view: &View<'_>) -> u64 {
+pub(crate) fn backlog<N: TestNode + Inspect>(view: &View<'_>) -> u64 {
     let longest = view.nodes::<N>().map(|(_, node)| node.last_index()).max().unwrap_or(0);
     let applied = view.nodes::<N>().map(|(_, node)| node.last_applied()).min().unwrap_or(0);
     longest.saturating_sub(applied)
 }
 
 /// Exactly one of `servers` is leader, in a term after `after`, and all others of them follow in its term.
-pub fn agreed<N: Node + Inspect>(servers: &[Address], after: u64) -> Predicate {
+pub fn agreed<N: TestNode + Inspect>(servers: &[Address], after: u64) -> Predicate {
     let servers = servers.to_vec();
     let name = format!(
         "one of {} servers becomes leader in a term above {after}, and the others follow it",
@@ -61,7 +61,7 @@ pub fn agreed<N: Node + Inspect>(servers: &[Address], after: u64) -> Predicate {
 }
 
 /// All these servers are up, have the same log, and have applied it to its end.
-pub fn logs_agree<N: Node + Inspect>(servers: &[Address]) -> Predicate {
+pub fn logs_agree<N: TestNode + Inspect>(servers: &[Address]) -> Predicate {
     let servers = servers.to_vec();
     Predicate::new("all servers have applied the same log to its end", move |view| {
         let mut first: Option<(Address, &N)> = None;
@@ -148,7 +148,11 @@ pub fn agree<D: Design>(
 /// # Errors
 ///
 /// When that takes longer than any election should, or something is violated on the way.
-pub fn elect<N: Node + Inspect>(run: &mut Run, servers: &[Address], after: u64) -> Result<Elected, Failed> {
+pub fn elect<N: TestNode + Inspect>(
+    run: &mut Run,
+    servers: &[Address],
+    after: u64,
+) -> Result<Elected, Failed> {
     electing::<N>(run, servers, after, ELECTION)
 }
 
@@ -159,7 +163,7 @@ pub fn elect<N: Node + Inspect>(run: &mut Run, servers: &[Address], after: u64) 
 /// # Errors
 ///
 /// When that takes longer than any election should, or something is violated on the way.
-pub fn undisturbed<N: Node + Inspect>(
+pub fn undisturbed<N: TestNode + Inspect>(
     run: &mut Run,
     servers: &[Address],
     after: u64,
@@ -191,7 +195,7 @@ pub fn undisturbed<N: Node + Inspect>(
 /// # Errors
 ///
 /// When that takes longer, or something is violated on the way.
-pub fn electing<N: Node + Inspect>(
+pub fn electing<N: TestNode + Inspect>(
     run: &mut Run,
     servers: &[Address],
     after: u64,

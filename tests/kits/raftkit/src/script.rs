@@ -2,15 +2,15 @@
 
 use std::marker::PhantomData;
 
-use framework::testing::{Outcome, Predicate, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Outcome, Predicate, TestNode, View};
 use raft::predicates::{committed, has_role, leads, leads_after, term_above};
 use raft::{Inspect, Role};
 use search::Delivery;
 use testkit::{Aimless, Failed, Reached, SearchTest, Stage, Starts};
 
 /// The latest term of all servers, including those that are cut off.
-pub fn latest_term<N: Node + Inspect>(view: &View<'_>) -> u64 {
+pub fn latest_term<N: TestNode + Inspect>(view: &View<'_>) -> u64 {
     view.nodes::<N>().map(|(_, node)| node.current_term()).max().unwrap_or(0)
 }
 
@@ -27,7 +27,7 @@ pub struct Script<'t, N> {
     servers: PhantomData<N>,
 }
 
-impl<'t, N: Node + Inspect> Script<'t, N> {
+impl<'t, N: TestNode + Inspect> Script<'t, N> {
     /// A script of this test.
     pub fn new(search: &'t mut SearchTest) -> Self {
         Self { search, servers: PhantomData }
@@ -192,12 +192,12 @@ impl<'t, N: Node + Inspect> Script<'t, N> {
     }
 }
 
-fn latest_of<N: Node + Inspect, S: Starts + ?Sized>(from: &S) -> u64 {
+fn latest_of<N: TestNode + Inspect, S: Starts + ?Sized>(from: &S) -> u64 {
     from.states().iter().map(|state| latest_term::<N>(&state.view())).max().unwrap_or(0)
 }
 
 /// Some server knows command `sequence` (from 1) of `client` to be committed.
-pub fn committed_somewhere<N: Node + Inspect>(client: Address, sequence: u64) -> Predicate {
+pub fn committed_somewhere<N: TestNode + Inspect>(client: Address, sequence: u64) -> Predicate {
     Predicate::new(format!("a server has committed command {sequence} of {client}"), move |view| {
         for (server, _) in view.nodes::<N>() {
             let outcome = committed::<N>(server, client, sequence).check(view);
@@ -212,7 +212,7 @@ pub fn committed_somewhere<N: Node + Inspect>(client: Address, sequence: u64) ->
 
 /// The last entry of `server` is of a term after `term`. Terms never decrease along a log, so this holds if any entry
 /// is.
-pub fn last_entry_after<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
+pub fn last_entry_after<N: TestNode + Inspect>(server: Address, term: u64) -> Predicate {
     Predicate::holds(format!("the last entry of {server} has a term after {term}"), move |view| {
         let node = view.node::<N>(server);
         node.and_then(|node| node.entry(node.last_index())).is_some_and(|entry| entry.term > term)
@@ -220,14 +220,14 @@ pub fn last_entry_after<N: Node + Inspect>(server: Address, term: u64) -> Predic
 }
 
 /// `server` is in a term, or in a later one.
-pub fn in_term<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
+pub fn in_term<N: TestNode + Inspect>(server: Address, term: u64) -> Predicate {
     Predicate::holds(format!("{server} is in term {term} or later"), move |view| {
         view.node::<N>(server).is_some_and(|node| node.current_term() >= term)
     })
 }
 
 /// `server` stands for election.
-pub fn stands<N: Node + Inspect>(server: Address) -> Predicate {
+pub fn stands<N: TestNode + Inspect>(server: Address) -> Predicate {
     Predicate::holds(format!("{server} is candidate"), move |view| {
         view.node::<N>(server).is_some_and(|node| node.role() == Role::Candidate)
     })

@@ -1,8 +1,8 @@
 //! Groups of servers of a design, with clients, and the properties of their states.
 
 use clientserver::KvWorkload;
-use framework::testing::{Predicate, System, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Predicate, System, TestNode, View};
 use raft::predicates::{Group, durable_state_is_current, logs_are_compacted, snapshot_is_persisted};
 use raft::{Design, Inspect, Options, Role, add_servers, system};
 use runner::{Run, Settings};
@@ -99,7 +99,6 @@ impl<D: Design + Default> Setup<D> {
     /// # Errors
     ///
     /// When a node cannot be started.
-    #[inline(never)]
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
         let group = &self.group;
         let start = search.rules(group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)?;
@@ -117,7 +116,6 @@ impl<D: Design + Default> Setup<D> {
     /// # Errors
     ///
     /// As [`start`](Self::start).
-    #[inline(never)]
     pub fn run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
         let settings = self.giving_up(settings);
         let run = test.rules(self.group.rules()).start(&self.system, settings)?;
@@ -242,7 +240,7 @@ pub(crate) fn check_states(search: &mut SearchTest, invariants: Vec<Predicate>) 
 }
 
 /// The states in which a server has started an election since `start`, or has stepped down without a later term.
-fn disturbs<N: Node + Inspect>(start: &State, server: Address) -> Option<Predicate> {
+fn disturbs<N: TestNode + Inspect>(start: &State, server: Address) -> Option<Predicate> {
     let (role, term) = start.view().node::<N>(server).map(|node| (node.role(), node.current_term()))?;
     Some(Predicate::holds(format!("a timer of {server} has changed its role"), move |view| {
         view.node::<N>(server).is_some_and(|node| match (node.role(), node.current_term()) {

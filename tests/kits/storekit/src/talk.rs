@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use clientserver::{Appends, KvCommand, KvResponse, store_specification};
-use framework::testing::Predicate;
-use framework::{Address, Client};
+use framework::Address;
+use framework::testing::{Predicate, TestClient};
 use runner::{Interactive, Network, Run};
 use testkit::{Failed, check};
 
@@ -32,7 +32,7 @@ pub fn linearizable(run: &Run) -> Result<(), Failed> {
 
 /// A run of servers, with clients that the test controls. All commands are about one key, `k`, unless a test chooses
 /// another.
-pub struct Talk<C: Client> {
+pub struct Talk<C: TestClient> {
     /// The run.
     pub run: Run,
     /// All servers.
@@ -41,7 +41,7 @@ pub struct Talk<C: Client> {
     pub clients: Vec<Interactive<C>>,
 }
 
-impl<C: Client<Command = KvCommand, Response = KvResponse>> Talk<C> {
+impl<C: TestClient<Command = KvCommand, Response = KvResponse>> Talk<C> {
     /// Adds `count` clients to a run of these servers.
     ///
     /// # Errors

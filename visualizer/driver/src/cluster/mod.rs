@@ -11,18 +11,22 @@ mod table;
 mod up;
 
 use std::ffi::OsString;
-use std::fmt;
+use std::{env, fmt, process};
 
 use deploy::{Cluster, Gateway};
 use framework::testing::Lab;
-use host::shell::{Console, ExitCode};
+use host::shell::{Console, ExitCode, on_terminal};
 
 use self::options::Folder;
 pub(crate) use self::options::definitions;
 
-/// Whether a word is one of these commands.
-pub(crate) fn is_command(word: &OsString) -> bool {
-    ["up", "serve", "ask", "member", "status", "down", "backup", "replay"].iter().any(|known| word == known)
+/// Does the work of a node's process, or runs one of these commands. Returns `None` if this process was started for neither.
+pub(crate) fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<process::ExitCode> {
+    if let Some(code) = deploy::enter_with(&[lab], gateway) {
+        return Some(code);
+    }
+    let args: Vec<OsString> = env::args_os().skip(1).collect();
+    crate::is_cluster_command(&args).then(|| on_terminal(|console| run(lab, gateway, &args, console)).into())
 }
 
 /// Runs the command in the arguments.

@@ -19,7 +19,7 @@ pub fn main(protocol: &dyn Lab) -> std::process::ExitCode {
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     // A driver's `replay` is that of recorded runs.
     let replays_trace = args.first().is_some_and(|verb| verb == "replay") && !has(&args, "--run");
-    if !replays_trace && let Some(code) = driver::enter(protocol, None) {
+    if !replays_trace && let Some(code) = driver::enter(protocol) {
         return code;
     }
     on_terminal(|console| run(protocol, &args, console))

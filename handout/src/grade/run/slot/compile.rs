@@ -90,9 +90,8 @@ impl Slot {
                 End::TimedOut => budget.used(),
                 _ => why.lines().next().unwrap_or_default().to_owned(),
             };
-            let own = self.seen("work").join(&suite.folder);
-            let library =
-                !artifacts.iter().filter(of_labs).any(|artifact| artifact.target.src_path.starts_with(&own));
+            let own = self.seen("work").join(&suite.folder).join("Cargo.toml");
+            let library = !artifacts.iter().filter(of_labs).any(|artifact| artifact.manifest_path == own);
             return Ok(Built::No(Refusal { first, why, library }));
         }
         if finished && let Some(artifact) = artifacts.iter().filter(of_labs).find(|artifact| !artifact.fresh)

@@ -26,14 +26,14 @@ impl Slot {
         stored::write(&self.folder.join(PROGRAMS), &all)
     }
 
-    /// Removes the programs of earlier compilations, with the compiler's messages about tests.
+    /// Removes the programs of earlier compilations and the libraries that suites are made of, with the compiler's messages about them.
     pub(crate) fn forget_programs(&self) -> Result<()> {
-        forget(&self.folder, &[])
+        forget(&self.folder, &self.settings.kits)
     }
 
     /// Removes also the libraries of these packages, which are those of the submission before.
     pub(crate) fn forget_submission(&self, packages: &[String]) -> Result<()> {
-        forget(&self.folder, packages)
+        forget(&self.folder, &[packages, &self.settings.kits].concat())
     }
 }
 
@@ -67,10 +67,11 @@ fn forget(slot: &Path, packages: &[String]) -> Result<()> {
     // Cargo reports one of several hard links to a program.
     let programs = programs_in(slot)?.into_iter().filter_map(|path| slot.join(path).symlink_metadata().ok());
     let programs = BTreeSet::from_iter(programs.map(|data| data.ino()));
-    let libraries =
-        Vec::from_iter(packages.iter().map(|package| format!("lib{}", package.replace('-', "_"))));
-    let is_library =
-        |name: &str| libraries.iter().any(|library| name.split(['-', '.']).next() == Some(library));
+    let libraries = Vec::from_iter(packages.iter().map(|package| package.replace('-', "_")));
+    let is_library = |name: &str| {
+        let rest = name.strip_prefix("output-lib-").or_else(|| name.strip_prefix("lib")).unwrap_or_default();
+        libraries.iter().any(|library| rest.split(['-', '.']).next() == Some(library))
+    };
 
     for entry in WalkDir::new(slot.join("target")) {
         let entry = entry?;
@@ -110,6 +111,7 @@ mod tests {
             "build/echo/3/fingerprint/output-test-integration-test-part1",
             "build/echo/4/out/libecho-4.rmeta",
             "build/echo/5/out/driver-5",
+            "build/echo/4/fingerprint/output-lib-echo",
         ];
         let slot = slot(&[&kept[..], &removed].concat());
         let debug = slot.path().join("target/debug");

@@ -44,6 +44,8 @@ pub(crate) struct Settings {
     pub(crate) tools: Tools,
     /// The packages that every build selects: see [`crate::cargo::selection`].
     pub(crate) selection: Vec<String>,
+    /// The packages that suites are made of, beside the labs.
+    pub(crate) kits: Vec<String>,
     /// The limits of a suite.
     pub(crate) limits: Limits,
     /// The memory of a compilation.

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use framework::testing::{Envelope, Payload, PendingTimer, View};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Envelope, Payload, PendingTimer, TestNode, View};
 
 use super::probe::Server;
 use crate::inspect::{Inspect, Role};
@@ -62,7 +62,7 @@ pub(super) fn owed(leader: &dyn Inspect) -> u64 {
     if term_at(leader, last) == Some(leader.current_term()) { last } else { leader.commit_index() }
 }
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// Whether a majority follows a leader, some of it has entries to apply, and none ever would on a perfect network. No correct
     /// solution gets into such a state.
     #[doc(hidden)]
@@ -80,7 +80,7 @@ impl<N: Node + Inspect> Group<N> {
             super::is_voter(configuration, *server) && node.last_applied() < owed(leader)
         };
         // Copies always take the first option of a choice. Part 2 has no clients, and needs no commits.
-        let is_judged = !N::CHOOSES
+        let is_judged = !leader.may_choose()
             && view.workers().next().is_some()
             && side.iter().any(lags)
             && is_quorum(configuration, |voter| side.iter().any(|(server, _)| *server == voter));

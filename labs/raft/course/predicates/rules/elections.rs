@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use framework::Address;
+use framework::testing::TestNode;
 use framework::testing::predicate::{Breach, Rule};
-use framework::{Address, Node};
 
 use super::probe::Server;
 use super::{Change, Sender, Servers, log_end, values};
@@ -27,7 +28,7 @@ fn vote<'a>(
 }
 
 /// A vote that is forgotten is the fault of the line that clears it. A second vote is that of a condition, which may be anywhere.
-pub(super) fn votes_once<N: Node + Inspect>() -> Rule {
+pub(super) fn votes_once<N: TestNode + Inspect>() -> Rule {
     let rule = Rule::of_steps(one_vote_a_term::<N>());
     Rule::new(rule.name().to_owned(), move |path, number| {
         let breach = rule.check(path, number)?;

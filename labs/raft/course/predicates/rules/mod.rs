@@ -24,10 +24,10 @@ mod values;
 
 use std::marker::PhantomData;
 
+use framework::Address;
 use framework::sorted::SortedSet;
 use framework::testing::predicate::{Breach, Execution, Rule};
-use framework::testing::{Envelope, Payload, Value, View};
-use framework::{Address, Node};
+use framework::testing::{Envelope, Payload, TestNode, Value, View};
 
 use crate::admin::AdminCommand;
 use crate::configuration::Configuration;
@@ -241,9 +241,8 @@ fn names(servers: impl IntoIterator<Item = Address>) -> String {
     if names.is_empty() { "no server".to_owned() } else { names.join(", ") }
 }
 
-impl<N: Node + Inspect> Group<N> {
+impl<N: TestNode + Inspect> Group<N> {
     /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
-    #[inline(never)]
     pub fn rules(&self) -> Vec<Rule> {
         let rule = |name: &str, check: fn(&Servers<'_, '_, N>, usize) -> Option<Breach>| {
             let (addresses, bootstrap): (Vec<_>, _) = (self.addresses().collect(), self.bootstrap.clone());

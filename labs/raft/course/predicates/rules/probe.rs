@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use framework::Address;
 use framework::testing::predicate::trial::{deliver, fire};
-use framework::testing::{AnyNode, Envelope, Payload, PendingTimer, Value, View, guard};
-use framework::{Address, Node};
+use framework::testing::{Envelope, Payload, PendingTimer, TestNode, Value, View, guard};
 
 use crate::inspect::Inspect;
 
@@ -56,7 +56,7 @@ pub(super) trait Server: Inspect + 'static {
     }
 }
 
-impl<N: Node + Inspect> Server for N {
+impl<N: TestNode + Inspect> Server for N {
     fn in_view<'v>(view: &View<'v>, server: Address) -> Option<&'v Self> {
         view.node(server)
     }
@@ -66,7 +66,7 @@ impl<N: Node + Inspect> Server for N {
     }
 
     fn fields(&self) -> Value {
-        AnyNode::value(self)
+        self.value()
     }
 
     fn bytes(&self) -> Option<Vec<u8>> {

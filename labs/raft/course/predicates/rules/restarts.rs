@@ -1,8 +1,7 @@
 //! Rules about persistence. They apply only where a server crashes, since parts 2 and 3 persist nothing.
 
-use framework::Node;
 use framework::testing::predicate::{Breach, Rule};
-use framework::testing::{Envelope, Event};
+use framework::testing::{Envelope, Event, TestNode};
 
 use super::probe::Server;
 use super::{Change, Servers, log_end, values};
@@ -13,7 +12,7 @@ use crate::predicates::quorum::is_quorum;
 
 /// A follower's reply and a candidate's requests leave only after it has persisted what they promise. A leader may send first.
 /// (Dissertation, 10.2.1)
-pub(super) fn persists_before_sending<N: Node + Inspect>(group: &Group<N>) -> Rule {
+pub(super) fn persists_before_sending<N: TestNode + Inspect>(group: &Group<N>) -> Rule {
     let group = group.clone();
     Rule::new("persist, then send", move |path, number| {
         let Event::Crash { node: server, during: Some(interrupted) } = path.event(number) else {
@@ -95,7 +94,7 @@ pub(super) fn term_and_vote_are_saved_together(
 }
 
 /// Blames the step since which a server that crashes would have lost something.
-pub(super) fn crash_loses_nothing<N: Node + Inspect>(group: &Group<N>) -> Rule {
+pub(super) fn crash_loses_nothing<N: TestNode + Inspect>(group: &Group<N>) -> Rule {
     let group = group.clone();
     Rule::new("term, vote and log survive a restart", move |path, number| {
         let Event::Crash { node: server, during: None } = *path.event(number) else { return None };

@@ -4,7 +4,7 @@ use framework::testing::{Event, Guidance, Lab, LabOptions, StepPredicate, View, 
 use libtest_mimic::Trial;
 use prover::{Problem, Prover, Stop};
 use raft::predicates::{describe_shape, term_above};
-use raft::{Handout, Inspect, Raft, RaftServer, Reconfigurable};
+use raft::{Handout, Inspect, Raft, RaftLab, RaftServer, Reconfigurable};
 use raft_prover::{Bounds, Watched};
 use raft_variants::Flaw;
 use search::{Query, Random, Settings, State, Strategy, Verdict};
@@ -73,7 +73,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     trials
 }
 
-fn is_proved<D: Reconfigurable + Default + Copy>(design: D, cases: &[Case]) {
+fn is_proved<D: Reconfigurable<Server: framework::Node> + Default + Copy>(design: D, cases: &[Case]) {
     for case in cases {
         let (problem, query, start) = set_up(design, *case);
         let unreachable = audit(&problem, query, &start, usize::MAX);
@@ -82,7 +82,7 @@ fn is_proved<D: Reconfigurable + Default + Copy>(design: D, cases: &[Case]) {
 }
 
 /// Audits a proof if there is one. Otherwise it audits the superset alone, which then has states that violate properties.
-fn is_not_falsely_proved<D: Reconfigurable + Default + Copy>(design: D) {
+fn is_not_falsely_proved<D: Reconfigurable<Server: framework::Node> + Default + Copy>(design: D) {
     for case in SMALL {
         let (mut problem, mut query, start) = set_up(design, case);
         let mut result = audit(&problem, query.clone(), &start, STATES_OF_BUG);
@@ -177,7 +177,10 @@ fn audit(problem: &Problem, mut query: Query, start: &State, max_states: usize) 
     Ok(unreachable)
 }
 
-fn set_up<D: Reconfigurable + Default + Copy>(design: D, case: Case) -> (Problem, Query, State) {
+fn set_up<D: Reconfigurable<Server: framework::Node> + Default + Copy>(
+    design: D,
+    case: Case,
+) -> (Problem, Query, State) {
     let spare = if case.admin.is_empty() { "0" } else { "1" };
     let defaults = Raft.options().into_iter().map(|option| (option.name, option.default));
     let own = defaults.chain([("admin", case.admin), ("spare", spare)]);
@@ -193,7 +196,7 @@ fn set_up<D: Reconfigurable + Default + Copy>(design: D, case: Case) -> (Problem
         Bounds { max_term: case.max_term, max_log: Some(case.max_log), has_crashes: case.crashes > 0 };
     let problem = raft_prover::problem(design, &options, bounds).expect("the options are valid");
 
-    let mut scenario = Raft::scenario_of(&design, &options).expect("the options are valid");
+    let mut scenario = RaftLab::scenario_of(&design, &options).expect("the options are valid");
     scenario.goals.clear();
     scenario.monitors.clear();
     let mut query = Query::of(&scenario);

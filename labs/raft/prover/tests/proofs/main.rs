@@ -29,7 +29,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
 
-fn prove_with<D: Reconfigurable + Default>(lab: &dyn Lab) -> ExitCode {
+fn prove_with<D: Reconfigurable<Server: framework::Node> + Default>(lab: &dyn Lab) -> ExitCode {
     if env::var_os(figure3::SWITCH).is_some() {
         prove::main(&figure3::Only(Proofs::<D>::of(&figure3::Only(lab))))
     } else if env::var_os(optional::SWITCH).is_some() {

@@ -10,7 +10,9 @@ use framework::testing::{
 };
 use framework::{Address, Durable, Node};
 use raft::predicates::{Group, term_above};
-use raft::{Configuration, Design, EntryView, Inspect, Options, Raft, Reconfigurable, Role, SnapshotView};
+use raft::{
+    Configuration, Design, EntryView, Inspect, Options, Raft, RaftLab, Reconfigurable, Role, SnapshotView,
+};
 use raft_variants::{Variant, VariantAdmin, VariantClient, VariantServer};
 use serde::{Deserialize, Serialize};
 
@@ -58,6 +60,10 @@ impl Design for Other {
     fn client(&self, servers: &[Address]) -> VariantClient {
         self.0.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        raft::Handout.timeouts()
+    }
 }
 
 impl Reconfigurable for Other {
@@ -93,11 +99,11 @@ impl Lab for OtherLab {
         ]
     }
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
-        Raft::scenario_of(&Other::default(), options)
+        RaftLab::scenario_of(&Other::default(), options)
     }
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
-        Group::<Rigged>::of(system).with_members(members).guidance()
+        Group::<Rigged>::of(system).with_members(members).guidance(Other::default().timeouts())
     }
 }
 

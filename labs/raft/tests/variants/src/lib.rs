@@ -34,6 +34,10 @@ impl Design for Variant {
     fn client(&self, servers: &[Address]) -> VariantClient {
         VariantClient::new(self.routing, servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        raft::Handout.timeouts()
+    }
 }
 
 impl Reconfigurable for Variant {

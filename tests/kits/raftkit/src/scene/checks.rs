@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use framework::testing::{Call, Outcome, Predicate, collect_calls};
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::{Call, Outcome, Predicate, TestNode, collect_calls};
 use raft::predicates::leads_after;
 use raft::{Inspect, Role};
 use search::{Delivery, State};
@@ -24,12 +24,12 @@ pub(super) fn log_end(node: &impl Inspect) -> (u64, u64) {
 }
 
 /// Returns whether one more timer can make `server` start an election.
-fn is_due<N: Node + Inspect>(state: &State, server: Address) -> Result<bool, Failed> {
+fn is_due<N: TestNode + Inspect>(state: &State, server: Address) -> Result<bool, Failed> {
     let term = |state: &State| state.view().node::<N>(server).map(N::current_term);
     Ok(after_a_timer(state, server)?.iter().any(|next| term(next) > term(state)))
 }
 
-impl<N: Node + Inspect> Scene<'_, N> {
+impl<N: TestNode + Inspect> Scene<'_, N> {
     /// Any message that the servers have ever exchanged arrives now, followed by its reply or by another one.
     pub(super) fn redeliver(&mut self) -> Result<(), Failed> {
         let mut state = self.state.clone();

@@ -2,7 +2,7 @@
 //!
 //! The comments write a log as its commands with their terms: `a1 d2`. A design may have empty entries between them.
 
-use framework::Node;
+use framework::testing::TestNode;
 use raft::{Design, Inspect, Options};
 use testkit::{Failed, SearchTest};
 
@@ -140,7 +140,7 @@ pub fn old_requests<D: Design + Default>(search: &mut SearchTest) -> Result<(), 
     scene.answer_old_requests(false)
 }
 
-impl<N: Node + Inspect> Scene<'_, N> {
+impl<N: TestNode + Inspect> Scene<'_, N> {
     /// `server1` loses the lead and wins it again, and `server3` gets conflicting entries in between. Then each request of the first
     /// term reaches `server3`, perhaps after it `restarts`. Its refusal has the present term, so the leader may back up behind the conflict.
     pub(super) fn answer_old_requests(&mut self, restarts: bool) -> Result<(), Failed> {

@@ -9,9 +9,9 @@ pub mod logs;
 pub mod snapshots;
 pub mod terms;
 
+use framework::Address;
 use framework::testing::predicate::client_done;
-use framework::testing::{Envelope, Event, Predicate, StepPredicate};
-use framework::{Address, Node};
+use framework::testing::{Envelope, Event, Predicate, StepPredicate, TestNode};
 use raft::predicates::{has_command, leads, leads_after, matching_entries_stay};
 use raft::{Design, Inspect, Options};
 use search::{Delivery, State};
@@ -47,7 +47,7 @@ fn one_way(from: Address, to: Address, timers: &[Address]) -> impl FnOnce(&mut D
     }
 }
 
-impl<'t, N: Node + Inspect> Scene<'t, N> {
+impl<'t, N: TestNode + Inspect> Scene<'t, N> {
     /// Starts three servers, under the properties that the test has so far. If they have logs, no follower may lose a matching entry.
     fn new<D>(search: &'t mut SearchTest, options: &Options, clients: u16) -> Result<Self, Failed>
     where

@@ -3,9 +3,8 @@
 //! A design decides when it compacts, so each scenario grows until its situation arises. Many clients get no answer, which is too
 //! much for a check of linearizability.
 
-use framework::Node;
 use framework::testing::predicate::trial::deliver;
-use framework::testing::{Envelope, guard};
+use framework::testing::{Envelope, TestNode, guard};
 use raft::predicates::discarded;
 use raft::{Design, Inspect, Options};
 use testkit::{Failed, SearchTest};
@@ -157,7 +156,7 @@ pub fn late<D: Design + Default>(search: &mut SearchTest) -> Result<(), Failed> 
 
 const LATE: &str = "a snapshot is newer than its receiver's own, but older than its store";
 
-impl<'t, N: Node + Inspect> Scene<'t, N> {
+impl<'t, N: TestNode + Inspect> Scene<'t, N> {
     /// Starts a scene in which `server1` leads, and will first compact after its next entry. A trial shows where that is. Also returns
     /// the number of clients, which is enough for two more snapshots.
     fn about_to_compact<D>(search: &'t mut SearchTest) -> Result<(Self, u16), Failed>

@@ -1,6 +1,7 @@
 //! Scenarios in which servers are one or two terms apart.
 
-use framework::{Address, Node};
+use framework::Address;
+use framework::testing::TestNode;
 use raft::{Design, Inspect, Options, Role};
 use testkit::{Failed, SearchTest};
 
@@ -59,7 +60,7 @@ pub fn heartbeats<D: Design + Default>(search: &mut SearchTest) -> Result<(), Fa
     scene.check_contact(S1, S3)
 }
 
-impl<N: Node + Inspect> Scene<'_, N> {
+impl<N: TestNode + Inspect> Scene<'_, N> {
     fn hear_candidate(&mut self, term: u64) -> Result<(), Failed> {
         self.campaign(S3, term)?;
         self.step_down("a vote request", &[S3])

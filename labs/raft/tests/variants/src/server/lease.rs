@@ -40,6 +40,10 @@ impl Design for WaitsOut {
     fn client(&self, servers: &[Address]) -> VariantClient {
         self.0.client(servers)
     }
+
+    fn timeouts(&self) -> raft::Timeouts {
+        self.0.timeouts()
+    }
 }
 
 /// It cancels no lease, and recognizes stale ones by their term.
