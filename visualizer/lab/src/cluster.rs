@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Arg, Command, value_parser};
 use host::shell::{Console, ExitCode};
 
-use crate::launch;
+use crate::launch::{self, Clusters};
 
 /// The program of a running cluster, in its folder.
 const PROGRAM: &str = "program";
@@ -31,7 +31,7 @@ pub(crate) fn options_of_folder(command: Command, name: &str) -> Command {
 
 /// Becomes the driver of a lab.
 pub(crate) fn run_driver(lab: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    match console.require_unix("a cluster").and_then(|()| launch::driver_of(lab, "", console)) {
+    match console.require_unix("a cluster").and_then(|()| launch::driver(lab, Clusters::With, "", console)) {
         Ok(driver) => launch::become_program(&driver, args, console),
         Err(code) => code,
     }

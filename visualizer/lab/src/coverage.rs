@@ -9,6 +9,7 @@ use std::{fs, process};
 use clap::{Arg, ArgMatches, Command, value_parser};
 use host::output;
 use host::shell::{Console, ExitCode, Problem, Workspace};
+use trace::explainer::Scope;
 use trace::explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
 use trace::{code, text};
 
@@ -62,7 +63,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
 
 /// Runs a suite and adds the counts of its lab. Returns whether all tests passed.
 fn measure(root: &Path, suite: &str, tests: &[&String], counts: &mut Counts) -> Result<bool, Problem> {
-    let (program, package) = counters::build(root, ("test", suite))?;
+    let (program, package) = counters::build(root, ("test", suite), Scope::AllLabs)?;
     let scratch = Scratch::within(&root.join(FOLDER))?;
     let mut command = process::Command::new(&program);
     command.args(tests).current_dir(&package).stdin(Stdio::null()).stdout(Stdio::null());

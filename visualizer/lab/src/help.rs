@@ -6,7 +6,8 @@ use std::{env, fs};
 
 use host::shell::{Console, ExitCode, Workspace};
 
-use crate::{launch, supervise};
+use crate::launch::{self, Clusters, WITH_CLUSTERS};
+use crate::supervise;
 
 /// The lab whose options the command reference shows.
 const REFERENCE_LAB: &str = "raft";
@@ -26,18 +27,20 @@ pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>)
         return ExitCode::Usage;
     }
     let verb = args[0].to_string_lossy();
+    let is_of_cluster = matches!(&*verb, "up" | "serve" | "backup");
+    let (folder, clusters) =
+        if is_of_cluster { (WITH_CLUSTERS, Clusters::With) } else { ("", Clusters::Without) };
+
     // Without a manual, only the driver can answer.
     let driver = match reference(console) {
-        Some(_) => built(&format!("{lab}-driver")),
-        None => match launch::driver_of(lab, "", console) {
+        Some(_) => built_in(folder, &format!("{lab}-driver")),
+        None => match launch::driver(lab, clusters, "", console) {
             Ok(driver) => Some(driver),
             Err(code) => return code,
         },
     };
     match driver {
-        Some(driver) if matches!(&*verb, "up" | "serve" | "backup") => {
-            launch::become_program(&driver, args, console)
-        }
+        Some(driver) if is_of_cluster => launch::become_program(&driver, args, console),
         Some(driver) => supervise::run(&driver, args, console),
         None if verb == "search" && args.iter().any(|arg| arg == "-h") => {
             from_manual("search -h", Some(lab), console)
@@ -71,7 +74,12 @@ pub(crate) fn of_benchmark(args: &[OsString], console: &mut Console<'_>) -> Exit
 
 /// Returns the newest build of a program in this program's target folder.
 fn built(name: &str) -> Option<PathBuf> {
-    let target = env::current_exe().ok()?.parent()?.parent()?.to_owned();
+    built_in("", name)
+}
+
+/// The same, for a target folder inside that one.
+fn built_in(folder: &str, name: &str) -> Option<PathBuf> {
+    let target = env::current_exe().ok()?.parent()?.parent()?.join(folder);
     let file = host::os::files::program_file(name);
     let builds = ["debug", "release"].into_iter().map(|profile| target.join(profile).join(&file));
     builds.filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path))).max().map(|(_, path)| path)

@@ -1,7 +1,7 @@
 //! Builds programs of the workspace with `cargo build`: drivers, so that a lab that does not compile breaks only itself, and the
 //! viewer.
 
-mod packages;
+pub(crate) mod packages;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use crate::help;
 use packages::{LabProgram, Packages};
 
 /// The profile of drivers: that of this program, so that both share compiled dependencies.
-const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
+pub(crate) const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
 
 /// The optimized profile.
 const RELEASE: &[&str] = &["--release"];
@@ -26,6 +26,9 @@ const QUICK_ENGINE: &[&str] = &["--config", "profile.dev.package.everyorder-engi
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
+
+/// The folder in the target folder that has the drivers with clusters, which would otherwise replace those of searches.
+pub(crate) const WITH_CLUSTERS: &str = "with-clusters";
 
 /// The manual's example. Commands take it in the place of a lab, unless a lab has its name.
 const EXAMPLE: &str = "quorum";
@@ -46,6 +49,16 @@ pub(crate) fn is_driver_given() -> bool {
 ///
 /// The exit code, when the reason has been printed.
 pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Result<PathBuf, ExitCode> {
+    driver(lab, Clusters::Without, otherwise, console)
+}
+
+/// As [`driver_of`], with or without the commands for clusters.
+pub(crate) fn driver(
+    lab: &str,
+    clusters: Clusters,
+    otherwise: &str,
+    console: &mut Console<'_>,
+) -> Result<PathBuf, ExitCode> {
     if let Some(standalone) = Standalone::get() {
         if standalone.lab() != Some(lab) {
             console.error(format_args!("this program does not contain the protocol `{lab}`{otherwise}"));
@@ -69,9 +82,9 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
         ExitCode::Usage
     })?;
     if is_example {
-        return build(&workspace, Program::Example, console);
+        return build(&workspace, Program::Example(clusters), console);
     }
-    program_of_lab(&workspace, lab, "driver", otherwise, console)
+    program_of_lab(&workspace, lab, "driver", clusters, otherwise, console)
 }
 
 /// Builds the program in a folder of a lab and returns its path, as [`driver_of`] does.
@@ -79,6 +92,7 @@ pub(crate) fn program_of_lab(
     workspace: &Workspace,
     lab: &str,
     folder: &str,
+    clusters: Clusters,
     otherwise: &str,
     console: &mut Console<'_>,
 ) -> Result<PathBuf, ExitCode> {
@@ -86,7 +100,7 @@ pub(crate) fn program_of_lab(
         console.error(format_args!("`labs/{lab}/{folder}` is not a program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
         return Err(ExitCode::Usage);
     };
-    build(workspace, Program::OfLab(&program), console).inspect_err(|code| {
+    build(workspace, Program::OfLab(&program, clusters), console).inspect_err(|code| {
         if *code == ExitCode::DoesNotCompile {
             console.error(format_args!(
                 "the lab `{lab}` does not compile, so it cannot run; see above{otherwise}"
@@ -188,7 +202,7 @@ fn build_benchmark(args: &[OsString], console: &mut Console<'_>) -> Result<PathB
     if args.first().is_some_and(|word| word == "pairs" || word == "experiment") {
         driver_of(&lab, "", console)?;
     }
-    build(&workspace, Program::OfLab(&bench), console)
+    build(&workspace, Program::OfLab(&bench, Clusters::Without), console)
 }
 
 /// Replaces this process, so that the terminal and its signals belong to the program alone. Returns only if that fails.
@@ -208,11 +222,18 @@ pub(crate) enum Program<'a> {
     /// The driver of the demo.
     Demo,
     /// The driver of the manual's example.
-    Example,
+    Example(Clusters),
     /// A driver, a prover or a benchmark.
-    OfLab(&'a LabProgram),
+    OfLab(&'a LabProgram, Clusters),
     /// A binary that is compiled only when it is wanted, in a package of the same name.
     Wanted(&'a str),
+}
+
+/// Whether a driver gets the feature `cluster`.
+#[derive(Clone, Copy)]
+pub(crate) enum Clusters {
+    With,
+    Without,
 }
 
 /// Returns the profile of the demo. It is a newcomer's first command, and its search is too small to repay the optimization of the engine.
@@ -252,22 +273,32 @@ pub(crate) fn build(
     let (kind, folder, name, profile) = match program {
         Program::Binary(name) => ("--bin", "", name, PROFILE),
         Program::Demo => ("--example", "examples", "demo", demo_profile(console)),
-        Program::Example => ("--example", "examples", "quorum-driver", PROFILE),
-        Program::OfLab(program) => {
+        Program::Example(_) => ("--example", "examples", "quorum-driver", PROFILE),
+        Program::OfLab(program, _) => {
             ("--bin", "", &*program.name, if program.release { RELEASE } else { PROFILE })
         }
         Program::Wanted(name) => ("--bin", "", name, PROFILE),
     };
-    // Cargo is silent if the program was compiled before; the first time it shows its progress.
-    let built = if profile == RELEASE { "release" } else { "debug" };
-    let compiled =
-        workspace.root.join("target").join(built).join(folder).join(files::program_file(name)).exists();
     let mut command = cargo::command(&console.here);
     // Of no package: so all of the workspace decides on features, as when tests are built, and nothing is compiled twice.
-    command.arg("build").args(compiled.then_some("--quiet")).args(profile);
+    command.arg("build").args(profile);
+
+    let mut target = workspace.root.join("target");
+    if let Program::Example(Clusters::With) | Program::OfLab(_, Clusters::With) = program {
+        let packages = Packages::read(workspace, console)?;
+        target = packages.target_folder().join(WITH_CLUSTERS);
+        command.args(["--features", "driver/cluster", "--target-dir"]).arg(&target);
+        // Only the program goes there. Its dependencies are shared with all other builds.
+        command.env("CARGO_BUILD_BUILD_DIR", packages.build_folder());
+    }
+
+    // Cargo is silent if the program was compiled before; the first time it shows its progress.
+    let built = if profile == RELEASE { "release" } else { "debug" };
+    let compiled = target.join(built).join(folder).join(files::program_file(name)).exists();
+    command.args(compiled.then_some("--quiet"));
     let package = match program {
         Program::Wanted(name) => Some(name),
-        Program::OfLab(program) => program.package.as_deref(),
+        Program::OfLab(program, _) => program.package.as_deref(),
         _ => None,
     };
     command.args(package.into_iter().flat_map(|package| ["--package", package]));

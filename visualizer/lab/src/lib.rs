@@ -24,6 +24,7 @@ mod origin;
 mod overview;
 mod progress;
 mod prove;
+mod setup;
 mod subcommands;
 mod supervise;
 

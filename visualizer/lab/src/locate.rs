@@ -48,7 +48,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
             reader: reader.clone(),
             folder: path.with_file_name(""),
         }),
-        _ => Build::Local,
+        _ => Build::AllLabs,
     };
     let mut explained = trace::explainer::explain(trace, Some(&path), &root, &build);
     explained.problem.take().map_or(Ok(()), Err)?;

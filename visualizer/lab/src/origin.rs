@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use host::shell::cargo::{self, Diagnostics};
 use host::shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
+use trace::explainer::Scope;
 
 use crate::launch;
 
@@ -49,7 +50,7 @@ pub(crate) fn build(
         Vec::from_iter(settings.iter().map(|it| format!("--config=profile.dev.package.{package}.{it}")))
     };
     let built = cargo::build(
-        &mut trace::explainer::build_command(&root, (kind, &name), options),
+        &mut trace::explainer::build_command(&root, (kind, &name), Scope::AllLabs, options),
         &name,
         Diagnostics::Shown,
     );

@@ -7,7 +7,7 @@ use host::shell::ExitCode;
 const GROUPS: [(&str, &[&str]); 5] = [
     ("While you work on a lab", &["watch", "search", "show", "replay", "explore", "doctor", "submit"]),
     ("To look deeper", &["prove", "locate", "debug", "coverage", "export"]),
-    ("To get started", &["demo", "list", "update", "choose"]),
+    ("To get started", &["setup", "demo", "list", "update", "choose"]),
     ("To run a cluster", &["up", "ask", "status", "member", "down", "serve", "backup", "bench"]),
     ("For your own tools", &["schema"]),
 ];

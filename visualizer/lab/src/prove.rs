@@ -4,7 +4,8 @@ use std::ffi::OsString;
 
 use host::shell::{Console, ExitCode, Workspace};
 
-use crate::{help, launch};
+use crate::help;
+use crate::launch::{self, Clusters};
 
 /// Takes the arguments after `prove`. They may leave out the lab if only one has proofs.
 pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
@@ -21,7 +22,7 @@ pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     if help::is_asked(options) {
         return help::of_prover(&lab, options, console);
     }
-    match launch::program_of_lab(&workspace, &lab, "prover", "", console) {
+    match launch::program_of_lab(&workspace, &lab, "prover", Clusters::Without, "", console) {
         Ok(prover) => launch::become_program(&prover, options, console),
         Err(code) => code,
     }

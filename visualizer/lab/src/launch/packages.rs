@@ -1,10 +1,12 @@
 //! Finds the programs of labs in their manifests, through `cargo metadata`.
 
-use cargo_metadata::{Metadata, MetadataCommand, Package};
+use std::path::Path;
+
+use cargo_metadata::{Metadata, MetadataCommand, Package, Target};
 use host::shell::{Console, ExitCode, Workspace};
 
 /// The packages of a workspace.
-pub(super) struct Packages(Metadata);
+pub(crate) struct Packages(Metadata);
 
 /// A program in a lab's folder.
 #[derive(Debug, PartialEq, Eq)]
@@ -18,7 +20,7 @@ pub(crate) struct LabProgram {
 
 impl Packages {
     /// Asks cargo. The error is the exit code; the reason has been printed.
-    pub(super) fn read(workspace: &Workspace, console: &mut Console<'_>) -> Result<Self, ExitCode> {
+    pub(crate) fn read(workspace: &Workspace, console: &mut Console<'_>) -> Result<Self, ExitCode> {
         host::shell::cargo::metadata(&workspace.root)
             .and_then(|json| {
                 MetadataCommand::parse(json).map_err(|error| (ExitCode::Internal, error.to_string()))
@@ -28,6 +30,34 @@ impl Packages {
                 console.error(problem);
                 code
             })
+    }
+
+    /// Returns the folder of cargo's programs.
+    pub(super) fn target_folder(&self) -> &Path {
+        self.0.target_directory.as_std_path()
+    }
+
+    /// Returns the folder of cargo's intermediate files.
+    pub(super) fn build_folder(&self) -> &Path {
+        self.0.build_directory.as_ref().unwrap_or(&self.0.target_directory).as_std_path()
+    }
+
+    /// Returns the names of the labs' graded suites, whose sources lie outside `labs`.
+    pub(crate) fn suites(&self) -> Vec<&str> {
+        let is_suite = |target: &&Target| target.is_test() && target.src_path.iter().any(|part| part == "..");
+        self.targets_of_labs().filter(is_suite).map(|target| &*target.name).collect()
+    }
+
+    /// Returns the names of the labs' drivers and provers.
+    pub(crate) fn programs(&self) -> Vec<&str> {
+        self.targets_of_labs().filter(|target| target.is_bin()).map(|target| &*target.name).collect()
+    }
+
+    /// Returns the targets of the labs' packages that cargo builds by default.
+    fn targets_of_labs(&self) -> impl Iterator<Item = &Target> {
+        let labs = self.0.workspace_root.join("labs");
+        let packages = self.0.workspace_default_packages().into_iter();
+        packages.filter(move |package| package.manifest_path.starts_with(&labs)).flat_map(|it| &it.targets)
     }
 
     fn in_folder(&self, folder: &str) -> Option<&Package> {
@@ -66,5 +96,9 @@ mod tests {
             assert_eq!(packages.program(lab, folder), Some(expected));
         }
         assert_eq!(packages.program("raft", "bench"), None);
+
+        let (suites, programs) = (packages.suites(), packages.programs());
+        assert!(suites.contains(&"part3") && suites.contains(&"pingpong") && !suites.contains(&"suites"));
+        assert!(programs.contains(&"raft-prover") && !programs.contains(&"etcd-driver"));
     }
 }

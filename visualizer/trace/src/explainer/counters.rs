@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
+use crate::explainer::{Scope, build_command};
 use crate::file::relative_path;
 use host::counters;
 use host::shell::cargo::{self, Diagnostics};
@@ -34,8 +35,8 @@ pub fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
 }
 
 /// Builds an instrumented target, such as `("test", "part3")`. Returns its program and the folder of its package.
-pub fn build(root: &Path, target: (&str, &str)) -> Result<(PathBuf, PathBuf), Problem> {
-    let mut cargo = crate::explainer::build_command(root, target, counters::arguments);
+pub fn build(root: &Path, target: (&str, &str), scope: Scope<'_>) -> Result<(PathBuf, PathBuf), Problem> {
+    let mut cargo = build_command(root, target, scope, counters::arguments);
     cargo.env("RUSTC_WRAPPER", reader(root)?).envs(counters::wrapper_variables());
     cargo::build(&mut cargo, target.1, Diagnostics::Hidden)
 }

@@ -18,15 +18,17 @@ use host::shell::{ExitCode, Problem};
 pub use answer::{Answer, Found};
 use counters::{FOLDER, Scratch};
 use executed::Effects;
-pub use target::{build_command, target};
+pub use target::{Scope, build_command, target};
 
 /// The way to get the program of a trace with coverage counters.
 #[derive(Clone, Debug)]
 pub enum Build {
     /// Nothing is built, so the explanation has only the handler and its effects.
     Never,
-    /// Cargo builds it in the workspace.
+    /// Cargo builds it in the workspace, with counters only in the solution of the trace's lab.
     Local,
+    /// The same with counters in all labs, which takes longer.
+    AllLabs,
     /// The grader has built it in another sandbox.
     Sandboxed(Tools),
 }
@@ -85,9 +87,11 @@ fn add_lines(
             let problem = "no event of this trace is to blame, or its failure already has an exact location";
             return Err((ExitCode::Usage, problem.to_owned()));
         }
-        Build::Local => {
+        Build::Local | Build::AllLabs => {
+            let is_wide = matches!(build, Build::AllLabs);
+            let scope = if is_wide { Scope::AllLabs } else { Scope::Solution(&trace.origin.lab) };
             let (kind, name) = target(trace)?;
-            let (program, _) = counters::build(root, (kind, &name))?;
+            let (program, _) = counters::build(root, (kind, &name), scope)?;
             &Tools { program, reader: counters::reader(root)?, folder: root.join(FOLDER) }
         }
         Build::Sandboxed(tools) => tools,

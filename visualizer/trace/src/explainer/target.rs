@@ -22,16 +22,35 @@ pub fn target(trace: &TraceFile) -> Result<(&'static str, String), Problem> {
     Ok((kind, name))
 }
 
-/// The command that builds a target, with some options for each package of the labs.
+/// The packages that a build compiles with options of its own.
+#[derive(Clone, Copy, Debug)]
+pub enum Scope<'a> {
+    /// Those of all labs.
+    AllLabs,
+    /// Those of this lab, without the course's crate. Earlier labs stay as they are, and so does all that depends only on them.
+    Solution(&'a str),
+}
+
+/// The command that builds a target, with some options for each package in a scope.
 pub fn build_command<I: IntoIterator<Item = String>>(
     root: &Path,
     (kind, name): (&str, &str),
+    scope: Scope<'_>,
     options: impl Fn(&str) -> I,
 ) -> Command {
     let mut cargo = cargo::command(root);
     // That lab is not among the default members.
     cargo.arg("build").arg(format!("--{kind}={name}")).args((name == "etcd-driver").then_some("--workspace"));
-    cargo.args(packages(&root.join("labs"), 3).iter().flat_map(|package| options(package)));
+
+    let labs = root.join("labs");
+    let in_scope = match scope {
+        Scope::AllLabs => packages(&labs, 3),
+        Scope::Solution(lab) => {
+            let course = packages(&labs.join(lab).join("course"), 0);
+            packages(&labs.join(lab), 2).into_iter().filter(|package| !course.contains(package)).collect()
+        }
+    };
+    cargo.args(in_scope.iter().flat_map(|package| options(package)));
     cargo
 }
 
@@ -41,4 +60,22 @@ fn packages(folder: &Path, depth: usize) -> Vec<String> {
     let name = manifest.lines().find_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
     let below = fs::read_dir(folder).into_iter().flatten().flatten().filter(|_| depth > 0);
     below.flat_map(|entry| packages(&entry.path(), depth - 1)).chain(name.map(str::to_owned)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_solution_is_its_lab_without_the_course() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let has = |scope, package: &str| {
+            let command = build_command(&root, ("test", "part3"), scope, |package| [package.to_owned()]);
+            command.get_args().any(|word| word == package)
+        };
+        let packages = ["raft", "raft-course", "clientserver"];
+        assert_eq!(packages.map(|package| has(Scope::Solution("raft"), package)), [true, false, false]);
+        assert_eq!(packages.map(|package| has(Scope::AllLabs, package)), [true; 3]);
+        assert!(has(Scope::Solution("shardedstore"), "shardgroup-replica"));
+    }
 }
