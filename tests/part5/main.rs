@@ -1,6 +1,6 @@
 //! Runs the tests of `tests/part5.rs` on the solution.
 
 fn main() -> std::process::ExitCode {
-    raft::Installed::install::<raft::Handout>();
+    raft::install();
     raftsuites::part5::main()
 }

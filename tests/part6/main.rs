@@ -1,6 +1,6 @@
 //! Runs the tests of `tests/part6.rs` on the solution.
 
 fn main() -> std::process::ExitCode {
-    raft::Installed::install::<raft::Handout>();
+    raft::install();
     raftsuites::part6::main()
 }

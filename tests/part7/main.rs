@@ -1,6 +1,6 @@
 //! Runs the tests of `tests/part7.rs` on the solution.
 
 fn main() -> std::process::ExitCode {
-    raft::Installed::install::<raft::Handout>();
+    raft::install();
     raftsuites::part7::main()
 }

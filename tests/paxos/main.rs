@@ -1,6 +1,6 @@
 //! Runs the tests of `tests/paxos.rs` on the solution.
 
 fn main() -> std::process::ExitCode {
-    paxos::Installed::install::<paxos::Handout>();
+    paxos::install();
     paxossuites::paxos::main()
 }

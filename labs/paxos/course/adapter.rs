@@ -42,12 +42,18 @@ impl Reconfigurable for Handout {
 
 /// Lab 3 with this solution, for the `lab` command and for tests of your own.
 #[expect(non_upper_case_globals, reason = "other labs are unit structs, and all are used alike")]
-pub const Paxos: PaxosLab = PaxosLab { install, said };
+pub const Paxos: PaxosLab = PaxosLab { install: install_all, said };
 
-// Inline, so that a suite waits only for the nodes of its own part.
-#[inline]
-fn install() {
+/// Installs the solution of parts 2 and 3. Its encoders and handlers are compiled here, once for both suites.
+#[inline(never)]
+pub fn install() {
     Installed::install::<Handout>();
+}
+
+// Inline, so that those suites do not wait for the nodes of part 1.
+#[inline]
+fn install_all() {
+    install();
     synod::Installed::install::<synod::Handout>();
 }
 

@@ -14,7 +14,7 @@ mod course;
 use paxos_course::inspect;
 
 pub use client::PaxosClient;
-pub use course::{Handout, Paxos};
+pub use course::{Handout, Paxos, install};
 pub use message::*;
 pub use paxos_course::{
     Design, Inspect, Installable, Installed, MEMBERS, PaxosLab, Reconfigurable, SlotStatus, changing_system,

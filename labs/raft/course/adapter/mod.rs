@@ -14,12 +14,18 @@ pub use handout::{AdminClient, Handout};
 
 /// Lab 3 with this solution, for the `lab` command and for tests of your own.
 #[expect(non_upper_case_globals, reason = "other labs are unit structs, and all are used alike")]
-pub const Raft: RaftLab = RaftLab { install, said };
+pub const Raft: RaftLab = RaftLab { install: install_all, said };
+
+/// Installs the solution of parts 1 to 8. Its encoders and handlers are compiled here, once for all suites.
+#[inline(never)]
+pub fn install() {
+    Installed::install::<Handout>();
+}
 
 // Inline, so that the suites of parts 1 to 8 do not wait for the nodes of part 9.
 #[inline]
-fn install() {
-    Installed::install::<Handout>();
+fn install_all() {
+    install();
     InstalledLeases::install::<Leased>();
 }
 

@@ -120,3 +120,10 @@ impl Inspect for RaftServer {
         None // Part 8.
     }
 }
+
+/// Your own methods of a configuration, such as whether some servers are a majority of it. That type belongs to the course's crate, so
+/// `impl Configuration` does not compile. Declare them in this trait, and write them in the `impl` below.
+#[expect(dead_code, reason = "part 8: remove this line once you use the trait")]
+pub(crate) trait ConfigurationExt {}
+
+impl ConfigurationExt for Configuration {}
