@@ -520,3 +520,14 @@ fn cycles_are_found_through_every_form_of_import() {
     assert_eq!(Vec::from_iter(cycles(dir.path(), Without::Upward)), [["a", "b/c", "b/d", "b"]]);
     assert!(cycles(dir.path(), Without::Downward).is_empty());
 }
+
+#[test]
+fn the_suites_of_lab_3_do_not_depend_on_its_solution() {
+    let packages = packages();
+    for lab in ["raft", "paxos"] {
+        for name in [format!("{lab}-course"), format!("{lab}kit"), format!("{lab}suites")] {
+            let package = packages.iter().find(|package| package.name == name).unwrap();
+            assert!(package.dependencies.iter().all(|dependency| dependency.name != lab), "{name}");
+        }
+    }
+}

@@ -159,7 +159,8 @@ impl Verdict {
 }
 
 /// The reason of a [`Verdict::Livelock`].
-pub(crate) fn why_never(outcome: &Outcome, round: usize) -> String {
+#[doc(hidden)]
+pub fn why_never(outcome: &Outcome, round: usize) -> String {
     let cycle = match round {
         0 => return outcome.reason().to_owned(),
         1 => "the last event repeats forever".to_owned(),

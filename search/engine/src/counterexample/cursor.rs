@@ -10,10 +10,10 @@ use crate::results::Verdict;
 use crate::settings::Settings;
 
 /// The outcome of a predicate, or the message of its panic.
-pub(super) type Answer = Result<Outcome, String>;
+pub type Answer = Result<Outcome, String>;
 
 /// Evaluates a predicate, and catches its panic.
-pub(super) fn answer(predicate: impl FnOnce() -> Outcome) -> Answer {
+pub fn answer(predicate: impl FnOnce() -> Outcome) -> Answer {
     guard::catch(predicate).map_err(|panic| panic.text)
 }
 
@@ -88,7 +88,8 @@ impl PathCursor {
     }
 
     /// Moves over a step that the caller has taken. It may have dropped messages before.
-    pub(super) fn follow(&mut self, before: &State, event: &Event, after: &State) {
+    #[doc(hidden)]
+    pub fn follow(&mut self, before: &State, event: &Event, after: &State) {
         self.state = Arc::new(before.clone());
         self.advance(event, after.clone());
     }
@@ -153,18 +154,21 @@ impl PathCursor {
     }
 
     /// Evaluates a predicate in the present state.
-    pub(super) fn ask(&self, predicate: &Predicate) -> Answer {
+    #[doc(hidden)]
+    pub fn ask(&self, predicate: &Predicate) -> Answer {
         answer(|| predicate.explained(&self.state.view()))
     }
 
     /// Evaluates a step invariant on the last step, if there is one that a search would check.
-    pub(super) fn ask_step(&self, invariant: &StepPredicate) -> Option<Answer> {
+    #[doc(hidden)]
+    pub fn ask_step(&self, invariant: &StepPredicate) -> Option<Answer> {
         let last = self.last.as_ref().filter(|last| last.is_checked(&self.state))?;
         Some(last.ask(invariant, &self.state))
     }
 
     /// Returns the answer of each monitor for the path so far.
-    pub(super) fn ask_monitors(&self) -> impl Iterator<Item = Answer> {
+    #[doc(hidden)]
+    pub fn ask_monitors(&self) -> impl Iterator<Item = Answer> {
         self.followers.iter().map(|slot| slot.as_ref().map(|it| it.outcome().clone()).map_err(String::clone))
     }
 }

@@ -14,7 +14,7 @@ use host::supervisor::Stopwatch;
 
 use crate::config::Config;
 use crate::counterexample::cursor::{PathCursor, StepOutcome};
-use crate::counterexample::record::new_messages;
+use crate::counterexample::replay::new_messages;
 use crate::counterexample::stand_in::stand_in;
 use crate::model::channel;
 use crate::model::deadlock;

@@ -3,7 +3,6 @@
 pub mod cursor;
 mod hidden_state;
 pub mod minimize;
-pub mod record;
 pub mod replay;
 mod stand_in;
 

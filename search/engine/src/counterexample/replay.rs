@@ -1,6 +1,8 @@
 //! Replays a sequence of events, on whole states.
 
+use framework::Address;
 use framework::testing::Delivery;
+use framework::testing::Payload;
 
 use crate::model::state::{State, StepError};
 use crate::results::Trace;
@@ -35,4 +37,15 @@ pub fn replay(trace: &Trace, delivery: &Delivery) -> Result<Vec<State>, ReplayEr
         }
     }
     Ok(states)
+}
+
+/// Returns the messages that a node has sent in one state and not in another, in time proportional to their number if
+/// one state follows from the other.
+pub fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Address, Payload)> {
+    let Some(i) = after.addresses().iter().position(|address| *address == from) else { return Vec::new() };
+    let added = before.sent[i].diff(&after.sent[i]).filter_map(|item| match item {
+        im::ordset::DiffItem::Add(message) => Some(message.clone()),
+        _ => None,
+    });
+    added.collect()
 }

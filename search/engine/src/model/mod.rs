@@ -14,4 +14,4 @@ pub(crate) mod pool;
 pub(crate) mod premises;
 pub mod state;
 pub mod unserialized;
-pub(crate) mod zone;
+pub mod zone;

@@ -39,7 +39,7 @@ pub(crate) fn refusal(has_zone: bool, local: &Local) -> Option<String> {
 
 /// The timing constraints of an event. Timers are named by their places among the [timed](framework::model::TimerQueue::timed) ones of its node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Guard {
+pub struct Guard {
     /// The leases that are not overdue, as a bit set.
     leases: u64,
     /// The wait that fires.
@@ -48,7 +48,7 @@ pub(crate) struct Guard {
 
 impl Guard {
     /// `input` is `None` for a crash between handlers.
-    pub(crate) fn of(local: &Local, input: Option<Stimulus<'_>>) -> Self {
+    pub fn of(local: &Local, input: Option<Stimulus<'_>>) -> Self {
         match input {
             None | Some(Stimulus::Init | Stimulus::Restart) => Self::default(),
             Some(Stimulus::Choice(_)) => Self { leases: held(local), wait: None },
@@ -65,7 +65,7 @@ impl Guard {
     }
 
     /// Returns whether it has a condition on the timer at a place.
-    pub(crate) fn involves(self, place: usize) -> bool {
+    pub fn involves(self, place: usize) -> bool {
         self.leases >> place & 1 == 1 || self.wait == Some(place)
     }
 }
@@ -77,7 +77,7 @@ fn held(local: &Local) -> u64 {
 
 /// All that a zone needs to know of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Timing {
+pub struct Timing {
     node: usize,
     guard: Guard,
     /// See [`Local::ended`].
@@ -89,7 +89,7 @@ pub(crate) struct Timing {
 
 impl Timing {
     /// Returns `None` for a step at a node without leases and waits, which changes no zone.
-    pub(crate) fn of(node: usize, guard: Guard, ended: u64, after: &Local) -> Option<Self> {
+    pub fn of(node: usize, guard: Guard, ended: u64, after: &Local) -> Option<Self> {
         let pending: Vec<TimerLength> = after.timers.timed().map(|pending| pending.length).collect();
         (ended != 0 || !pending.is_empty()).then(|| Self { node, guard, ended, pending, held: held(after) })
     }
@@ -123,7 +123,7 @@ impl Clock {
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Zone {
+pub struct Zone {
     pub(crate) drift: Drift,
     /// Both by node and place.
     leases: Vec<Clock>,
@@ -134,7 +134,7 @@ pub(crate) struct Zone {
 
 impl Zone {
     /// Returns the zone of nodes that have all run `init` at one instant, unless one has too many timers.
-    pub(crate) fn initial(drift: Drift, locals: &[Arc<Local>]) -> Option<Self> {
+    pub fn initial(drift: Drift, locals: &[Arc<Local>]) -> Option<Self> {
         let mut zone = Self { drift, leases: Vec::new(), waits: Vec::new(), ages: Vec::new() };
         for (node, local) in locals.iter().enumerate() {
             refusal(true, local).is_none().then_some(())?;
@@ -152,7 +152,7 @@ impl Zone {
     }
 
     /// Returns whether some lease is overdue in every timing. Otherwise there is a timing in which none is.
-    pub(crate) fn has_overdue_lease(&self) -> bool {
+    pub fn has_overdue_lease(&self) -> bool {
         self.rows().any(|(lease, row)| row[0] > lease.bound)
     }
 
@@ -184,12 +184,12 @@ impl Zone {
     }
 
     /// Returns whether a step has no [obstacle](Self::obstacle).
-    pub(crate) fn allows(&self, timing: &Timing) -> bool {
+    pub fn allows(&self, timing: &Timing) -> bool {
         self.obstacle(timing.node, timing.guard).is_none()
     }
 
     /// Returns the zone after a step that it [allows](Self::allows).
-    pub(crate) fn after(&self, timing: &Timing) -> Self {
+    pub fn after(&self, timing: &Timing) -> Self {
         let (column, width) = (self.column(timing.node, timing.guard), 1 + self.waits.len());
         // A lease that still holds bounds the present from above, and so the time until a wait fires from below.
         let mut ahead = vec![0; width];

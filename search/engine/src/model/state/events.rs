@@ -126,7 +126,8 @@ impl State {
 
     /// Returns the pending events that only a shared budget or a lease rules out: the node, the place of a timer or `None` for all
     /// messages, and the reason.
-    pub(crate) fn disabled(&self) -> Vec<(usize, Option<usize>, String)> {
+    #[doc(hidden)]
+    pub fn disabled(&self) -> Vec<(usize, Option<usize>, String)> {
         if self.zone.is_none() && !self.locals.iter().any(|local| local.shares_budget()) {
             return Vec::new();
         }

@@ -8,6 +8,7 @@ mod crashes;
 pub(crate) mod events;
 pub(crate) mod init_crashes;
 mod network;
+mod past;
 mod time;
 
 use std::fmt;
@@ -401,13 +402,15 @@ impl State {
     }
 
     /// Returns the nodes in the initial state.
-    pub(crate) fn initial_locals(&self) -> &[Arc<Local>] {
+    #[doc(hidden)]
+    pub fn initial_locals(&self) -> &[Arc<Local>] {
         &self.initial
     }
 
     /// Repeats all events that led here, and calls `visit` with each step: the address of the node, its local before,
     /// the event, and its local after it.
-    pub(crate) fn for_each_past_step(
+    #[doc(hidden)]
+    pub fn for_each_past_step(
         &self,
         mut visit: impl FnMut(Address, (&Local, &Event, &Local)) -> Result<(), String>,
     ) -> Result<(), String> {

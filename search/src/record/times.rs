@@ -1,6 +1,6 @@
 //! Concrete times for the events of a trace, and the least drift that they need.
 //!
-//! Whether the events can happen under a drift is decided by their [zones](crate::model::zone), so a bisection finds the least. The
+//! Whether the events can happen under a drift is decided by their [zones](engine::model::zone), so a bisection finds the least. The
 //! times are then the least solution of the difference constraints, by Bellman–Ford.
 
 use std::ops::ControlFlow;
@@ -11,8 +11,8 @@ use framework::testing::Locals;
 use framework::{Address, Drift, TimerLength};
 use tracefile::file::{Clocks, Span};
 
-use crate::model::state::State;
-use crate::model::zone::{Guard, Timing, Zone};
+use engine::model::state::State;
+use engine::model::zone::{Guard, Timing, Zone};
 
 /// The first event is at least this much later than the second, in the unit of [`Drift::widened`].
 type Constraint = (usize, usize, i128);
@@ -39,7 +39,7 @@ impl Timeline {
     /// Follows the way to a state. Returns `None` if its system states no drift, or the way is too long.
     pub(super) fn to(start: &State) -> Option<Self> {
         let drift = start.drift().filter(|_| start.depth() as usize <= Clocks::EVENTS_MAX)?;
-        let (addresses, initial) = (Arc::clone(&start.addresses), start.initial_locals().to_vec());
+        let (addresses, initial) = (start.addresses().into(), start.initial_locals().to_vec());
         let (timings, spans, guards, expiries) = Default::default();
         let pending = vec![Vec::new(); initial.len()];
         let mut timeline = Self {
@@ -182,7 +182,7 @@ impl Locals for Paused<'_> {
         Locals::len(self.0)
     }
     fn address(&self, i: usize) -> Address {
-        self.0.addresses[i]
+        self.0.addresses()[i]
     }
     fn local(&self, i: usize) -> &Local {
         self.0.local(i)

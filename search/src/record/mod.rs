@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{
-    Delivery, EncodeError, Envelope, Event, Local, Outcome, Payload, PendingTimer, Predicate, StepPredicate,
-    System, View, guard,
+    Delivery, EncodeError, Envelope, Event, Local, Outcome, PendingTimer, Predicate, StepPredicate, System,
+    View, guard,
 };
 use host::supervisor::{Activity, Supervision};
 use tracefile::file::{
@@ -24,11 +24,12 @@ use tracefile::file::{
 
 pub use self::handler_log::{Recording, is_recording, unrecorded};
 use self::times::{Paused, Timeline};
-use super::cursor::{Answer, PathCursor, answer};
-use crate::model::state::State;
-use crate::results::why_never;
-use crate::results::{HandlerFault, Results, Trace, Verdict};
-use crate::settings::Settings;
+use engine::counterexample::cursor::{Answer, PathCursor, answer};
+pub use engine::counterexample::replay::new_messages;
+use engine::model::state::State;
+use engine::results::why_never;
+use engine::results::{HandlerFault, Results, Trace, Verdict};
+use engine::settings::Settings;
 
 /// Returns the trace of a finding, with every value in it, or `None` if the search found no trace.
 ///
@@ -186,9 +187,9 @@ impl<'a> Recorder<'a> {
             let id = self.message(envelope);
             self.file.start.network.push(id);
         }
-        if !start.past.stages.is_empty() {
-            let ends = start.past.stages.iter().map(|(depth, _)| *depth as usize);
-            let names = start.past.stages.iter().map(|(_, name)| name.as_str()).chain([""]);
+        if !start.ended_stages().is_empty() {
+            let ends = start.ended_stages().iter().map(|(depth, _)| *depth as usize);
+            let names = start.ended_stages().iter().map(|(_, name)| name.as_str()).chain([""]);
             let all = [0].into_iter().chain(ends).zip(names).map(|(after, name)| Stage::new(after, name));
             // A stage whose goal held at its start has no events.
             let stages = Vec::from_iter(all);
@@ -199,7 +200,7 @@ impl<'a> Recorder<'a> {
         self.file.start.truth = self.begin(start);
         self.timeline = guard::catch(|| Timeline::to(start)).ok().flatten();
         self.pictures = self.pictures_at(start);
-        if let Some(layers) = start.picture.as_ref().and_then(|picture| picture.layers()) {
+        if let Some(layers) = start.picture().and_then(|picture| picture.layers()) {
             self.file.set_layers(layers, start.addresses());
         }
     }
@@ -447,23 +448,12 @@ fn replay<'a>(
     (states, None)
 }
 
-/// Returns the messages that a node has sent in one state and not in another, in time proportional to their number if
-/// one state follows from the other.
-pub fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Address, Payload)> {
-    let Some(i) = after.addresses().iter().position(|address| *address == from) else { return Vec::new() };
-    let added = before.sent[i].diff(&after.sent[i]).filter_map(|item| match item {
-        im::ordset::DiffItem::Add(message) => Some(message.clone()),
-        _ => None,
-    });
-    added.collect()
-}
-
 /// Returns the system to which a state belongs, with its nodes as they were first made.
 pub fn system_of(state: &State) -> System {
     let mut system = System::new();
     system.set_links(state.links());
     state.drift().into_iter().for_each(|drift| system.set_drift(drift));
-    state.picture.iter().for_each(|picture| system.set_picture(picture.clone()));
+    state.picture().into_iter().for_each(|picture| system.set_picture(picture.clone()));
     for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
         let add = if initial.up { System::add_any } else { System::add_down };
         add(&mut system, *address, initial.unstarted().node).expect("the nodes were in a system before");

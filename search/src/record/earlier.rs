@@ -5,7 +5,7 @@ use framework::testing::{Delivery, Envelope};
 use tracefile::file::{Earlier, MessageId, Start, Step, Truth};
 
 use super::{Recorder, system_of};
-use crate::model::state::State;
+use engine::model::state::State;
 
 /// The largest number of events. A longer history is that of a simulated run.
 const EVENTS_MAX: usize = 300;
@@ -14,8 +14,7 @@ impl Recorder<'_> {
     /// Repeats the events that led to a state. Returns `None` if a viewer could not join them to the steps that follow.
     pub(super) fn earlier(&mut self, end: &State) -> Option<Earlier> {
         let events = end.history();
-        let is_plain = !end.is_recorded && end.interrupted_inits == 0;
-        if !is_plain || !(1..=EVENTS_MAX).contains(&events.len()) {
+        if !end.has_plain_start() || !(1..=EVENTS_MAX).contains(&events.len()) {
             return None;
         }
         let mut state = State::supervised(&system_of(end), self.asked.supervision).ok()?;
@@ -53,7 +52,7 @@ impl Recorder<'_> {
 
     /// Drops the messages that were dropped in this state on the way to `end`, and returns them.
     fn drop_as(&mut self, end: &State, state: &mut State) -> Vec<MessageId> {
-        let here = end.past.drops.iter().filter(|(depth, _)| *depth == state.depth());
+        let here = end.past_drops().iter().filter(|(depth, _)| *depth == state.depth());
         let dropped: SortedSet<&Envelope> = here.map(|(_, envelope)| envelope).collect();
         if !dropped.is_empty() {
             state.drop_messages(|envelope| dropped.contains(envelope));
