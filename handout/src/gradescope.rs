@@ -63,7 +63,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         say(
             "Students see neither names nor texts of hidden tests, unless `--hidden-visibility` shows them. \
              The container has no namespaces, though: a test could read \
-             its own program, and in it the names of the hidden tests of its suite.",
+             the compiled suites, and in them the names of the hidden tests.",
         );
     }
     Ok(true)

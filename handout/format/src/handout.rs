@@ -222,7 +222,7 @@ impl Handout {
         self.student_files.contains_key(path) || source && !self.course_files.contains_key(path)
     }
 
-    /// Returns whether an older handout had a file of the course in a lab's `src` that this one has in the lab's `course`.
+    /// Returns whether a path in a lab's `src` has a namesake in the lab's `course`. Older handouts had the course's files there.
     pub fn has_moved(&self, path: &str) -> bool {
         let moved = path.replacen("/src/", "/course/", 1);
         moved != path && [other_layout(&moved), moved].iter().any(|it| self.course_files.contains_key(it))

@@ -17,6 +17,9 @@ pub(super) const MOST_SOURCES: usize = 20_000;
 /// The most archives around a source file.
 pub(super) const MOST_NESTED: usize = 4;
 
+/// The modules of the course that older handouts had in the `src` of lab 3. A student's own module may have the name of one.
+const MOVED_MODULES: [&str; 3] = ["design", "lab", "predicates"];
+
 /// The clean handout that uploads are compared with.
 #[derive(Debug)]
 pub(crate) struct Course {
@@ -194,6 +197,7 @@ impl<'a> Reader<'a> {
             self.listing.keys().filter(is_source).count() <= MOST_SOURCES,
             "more than {MOST_SOURCES} files; submit `labs/*/src` only"
         );
+        let old_copies = self.old_copies();
         let (mut versions, mut loose) = (Versions::new(), Vec::new());
         for path in self.listing.keys() {
             let Some(plain) = as_source(path) else { continue };
@@ -205,7 +209,8 @@ impl<'a> Reader<'a> {
             };
             match self.in_a_lab(plain) {
                 Some((_, _, inside)) if handout.course_files.contains_key(&inside) => {}
-                Some((_, _, inside)) if handout.has_moved(&inside) => {}
+                Some((lab, around, inside))
+                    if handout.has_moved(&inside) && old_copies.contains(&(lab, around)) => {}
                 Some((lab, around, inside)) => {
                     let bytes = self.read(path, &inside)?;
                     versions
@@ -258,6 +263,18 @@ impl<'a> Reader<'a> {
             .filter_map(|lab| Some((lower.rfind(&format!("/{}/src/", lab.to_ascii_lowercase()))?, lab)));
         let (at, lab) = places.max()?;
         Some((lab, &path[..at], format!("labs/{lab}/src/{}", &path[at + lab.len() + "/src/".len()..])))
+    }
+
+    /// Returns the copies of labs that have all [`MOVED_MODULES`], each with the folder around it.
+    fn old_copies(&self) -> BTreeSet<(&'a str, &'a str)> {
+        let mut found: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+        for (lab, around, inside) in self.listing.keys().filter_map(|path| self.in_a_lab(path)) {
+            let module = inside.split(['/', '.']).nth(3);
+            let moved = MOVED_MODULES.into_iter().find(|name| module == Some(name));
+            found.entry((lab, around)).or_default().extend(moved);
+        }
+        found.retain(|_, modules| modules.len() == MOVED_MODULES.len());
+        found.into_keys().collect()
     }
 
     /// Returns whether a source file belongs neither to the course's crates nor to some lab's folder.

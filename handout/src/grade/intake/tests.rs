@@ -358,8 +358,8 @@ fn files_that_are_not_graded_spoil_nothing() {
 #[test]
 fn files_of_the_course_that_an_older_handout_had_in_src_are_not_the_students() {
     let mut handout = COURSE.handout.clone();
-    for path in ["labs/echo/course/lab/mod.rs", "labs/echo/course/rules/votes.rs"] {
-        handout.course_files.insert(path.to_owned(), String::new());
+    for path in ["design.rs", "lab/mod.rs", "predicates/votes.rs"] {
+        handout.course_files.insert(format!("labs/echo/course/{path}"), String::new());
     }
     let course = Course {
         handout,
@@ -369,12 +369,19 @@ fn files_of_the_course_that_an_older_handout_had_in_src_are_not_the_students() {
         optional: [].into(),
     };
 
-    let old =
-        ["labs/echo/src/lab.rs", "labs/echo/src/rules/votes.rs"].map(|path| file(path, "// The course's."));
-    let dir = folder(&below("ada/", &with(&old)));
-    let intake = find(&[dir.path().to_owned()], &[], None, &course).unwrap();
-    let content = intake.submissions[0].read(&course).unwrap();
-    assert_eq!((Vec::from_iter(content.tree.written), content.notes), (solution(), vec![]));
+    let read = |files: &[&str]| {
+        let files =
+            Vec::from_iter(files.iter().map(|name| file(&format!("labs/echo/src/{name}"), "// Text.")));
+        let dir = folder(&below("ada/", &with(&files)));
+        let intake = find(&[dir.path().to_owned()], &[], None, &course).unwrap();
+        intake.submissions[0].read(&course).unwrap()
+    };
+
+    let old = read(&["design.rs", "lab.rs", "predicates/votes.rs"]);
+    assert_eq!((Vec::from_iter(old.tree.written), old.notes), (solution(), vec![]));
+
+    // A student's own module may have one of these names.
+    assert!(read(&["design.rs"]).tree.written.contains_key("labs/echo/src/design.rs"));
 }
 
 #[test]

@@ -75,11 +75,11 @@ fn files(graded: &Graded, class: &Class, heading: &str, folder: &Path, is_bare: 
         let hidden = gradescope::hidden_tests(suite, grading);
         let public =
             Vec::from_iter(suite.tests.iter().filter(|record| !hidden.contains(record.test.as_str())));
-        if let Some(problem) = gradescope::problem(suite, !hidden.is_empty()).filter(|_| !public.is_empty()) {
+        if let Some(problem) = gradescope::problem(suite, grading).filter(|_| !public.is_empty()) {
             let _never_fails = writeln!(text, "\n{}: {problem}", suite.suite);
         }
         for record in public {
-            let output = gradescope::output(suite, record, &hidden, is_bare.then_some(folder));
+            let output = gradescope::output(suite, record, grading, is_bare.then_some(folder));
             let (name, earned, points) = (&record.test, record.earned, record.points);
             text +=
                 &format!("\n== {} {name}: {earned} of {points} points\n{}\n", suite.suite, output.trim_end());

@@ -27,7 +27,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
         let section = section(&suite.suite, grading);
         // Students do not know the names of hidden suites.
         if suite.tests.iter().any(|record| !hidden.contains(record.test.as_str())) {
-            problems.extend(problem(suite, !hidden.is_empty()));
+            problems.extend(problem(suite, grading));
         }
         for (record, position) in suite.tests.iter().zip(1..) {
             let is_hidden = hidden.contains(record.test.as_str());
@@ -38,7 +38,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
                 any_hidden = true;
             }
             seconds += record.seconds.unwrap_or_default();
-            let mut test = test(suite, record, visibility, &hidden, folder);
+            let mut test = test(suite, record, visibility, grading, folder);
             test["number"] = json!(format!("{section}.{}", record.number.unwrap_or(position)));
             tests.push(test);
         }
@@ -81,14 +81,14 @@ fn test(
     suite: &SuiteGrade,
     record: &Record,
     visibility: Visibility,
-    hidden: &BTreeSet<&str>,
+    grading: &Grading,
     folder: &Path,
 ) -> Value {
     let name = format!("{} {}", suite.suite, record.test);
     let output = if visibility == Visibility::Hidden {
         String::new()
     } else {
-        output(suite, record, hidden, Some(folder))
+        output(suite, record, grading, Some(folder))
     };
     let mut test = gradescope::test(&name, record, &output);
     test["visibility"] = json!(visibility);
@@ -96,12 +96,12 @@ fn test(
 }
 
 /// Returns the message about a whole suite.
-pub(super) fn problem(suite: &SuiteGrade, beside_hidden: bool) -> Option<String> {
+pub(super) fn problem(suite: &SuiteGrade, grading: &Grading) -> Option<String> {
     let problem = suite.problem.as_deref()?;
-    Some(if beside_hidden { without_hidden(problem) } else { problem.to_owned() })
+    Some(if grading.has_hidden_files() { without_hidden(problem) } else { problem.to_owned() })
 }
 
-/// Returns the problem of a suite with hidden tests. The compiler is quoted only about the author's own files, because elsewhere
+/// Returns the problem of a suite that was compiled beside hidden tests. The compiler is quoted only about the author's own files, because elsewhere
 /// it quotes hidden tests.
 fn without_hidden(problem: &str) -> String {
     let mut places = problem.lines().filter_map(|line| line.trim_start().strip_prefix("--> ")).peekable();
@@ -127,7 +127,7 @@ fn without_hidden(problem: &str) -> String {
 pub(super) fn output(
     suite: &SuiteGrade,
     record: &Record,
-    hidden: &BTreeSet<&str>,
+    grading: &Grading,
     folder: Option<&Path>,
 ) -> String {
     let waived = record.waived.as_deref().map(|why| {
@@ -135,6 +135,7 @@ pub(super) fn output(
         format!("{} points, where the run earned {before}: {why}", record.earned)
     });
     let remarks: Vec<&str> = waived.as_deref().into_iter().chain(record.comment.as_deref()).collect();
+    let hidden = hidden_tests(suite, grading);
     let public = suite.tests.iter().filter(|other| !hidden.contains(other.test.as_str()));
     let text = match cluster::explained_by(&suite.suite, record, public) {
         Some(best) => {
@@ -145,7 +146,7 @@ pub(super) fn output(
                 best.test
             )
         }
-        None => of_the_harness(suite, record, !hidden.is_empty(), folder),
+        None => of_the_harness(suite, record, grading.has_hidden_files(), folder),
     };
     remarks.into_iter().chain((!text.is_empty()).then_some(&*text)).collect::<Vec<_>>().join("\n\n")
 }
@@ -210,8 +211,11 @@ mod tests {
 
     const SECRET: &str = "t05_run_secret";
 
+    fn worth(test: &str, hidden: bool) -> Worth {
+        Worth { test: test.to_owned(), points: 5.0, hidden }
+    }
+
     fn grading() -> Grading {
-        let worth = |test: &str, hidden| Worth { test: test.to_owned(), points: 5.0, hidden };
         Grading::example([
             ("part1".to_owned(), vec![worth("t01_run_open", false), worth(SECRET, true)]),
             ("secret".to_owned(), vec![worth("t01_search_secret", true)]),
@@ -312,6 +316,20 @@ mod tests {
             "error[E0599]: no method `secret`\n  --> labs/echo/src/server.rs:3:1\n  --> tests/part1.rs:9:1",
         );
         assert!(!hidden.contains("secret") && hidden.contains("could not be compiled"), "{hidden}");
+    }
+
+    #[test]
+    fn a_public_suite_does_not_quote_a_hidden_one_of_its_library() {
+        let mut grading = grading();
+        grading.suites.insert("part2".to_owned(), vec![worth("t01_run_open", false)]);
+        let why = "error[E0599]: no method `secret`\n  --> tests/part1.rs:9:1";
+        let refused = record(
+            r#"{"test":"t01_run_open","verdict":"fail","points":5,"earned":0,"message":"no method `secret`"}"#,
+        );
+
+        let file = results(&graded(vec![("part2", Some(why), vec![refused])]), &grading, Path::new(""));
+        let file = file.unwrap();
+        assert!(!file.contains("secret") && file.contains("could not be compiled"), "{file}");
     }
 
     #[test]

@@ -240,6 +240,11 @@ impl Grading {
         self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)))
     }
 
+    /// Returns whether the compiler may quote a hidden file, about any suite: those of a lab can share a library.
+    pub(crate) fn has_hidden_files(&self) -> bool {
+        self.hidden.is_some() || self.hides()
+    }
+
     /// Returns whether some tests are hidden.
     pub(crate) fn hides(&self) -> bool {
         self.suites.values().flatten().any(|worth| worth.hidden)
