@@ -192,12 +192,9 @@ impl Payload {
         Ok(Self::typed(encoding::encode(&value)?.into_boxed_slice(), value))
     }
 
-    /// As [`new`](Self::new) up to [`EAGER_MAX`] bytes, and as [`late`](Self::late) beyond.
-    pub(crate) fn late_if_large<T: Data>(value: T) -> Result<Self, EncodeError> {
-        Ok(match encoding::encode_chunks(&value, EAGER_MAX, &mut |_| false)? {
-            Some(bytes) => Self::typed(bytes.into_boxed_slice(), value),
-            None => Self::late(value),
-        })
+    /// Encodes the value, unless it has more than [`EAGER_MAX`] bytes.
+    pub(crate) fn encode_unless_large(&self) -> Result<(), EncodeError> {
+        self.0.encode_within(EAGER_MAX).map(drop)
     }
 
     /// Encodes a message that a handler sends in the model.

@@ -35,12 +35,8 @@ pub enum AnyEffect {
     Persist(Durable),
 }
 
-/// Erases the types of the effects of a handler at the node `own`. What it sends to itself is not encoded yet, since a process hands
-/// it over as it is. Neither is a large message, which a process streams from another thread.
-pub(crate) fn erase<M: crate::Data, T: crate::Data>(
-    own: Address,
-    effects: Vec<Effect<M, T>>,
-) -> Result<Vec<AnyEffect>, EncodeError> {
+/// Erases the types of a handler's effects. Messages are not encoded yet, since a property that tries a handler never needs their bytes.
+pub(crate) fn erase<M: crate::Data, T: crate::Data>(effects: Vec<Effect<M, T>>) -> Effects {
     if effects.is_empty() {
         return Ok(Vec::new());
     }
@@ -48,12 +44,7 @@ pub(crate) fn erase<M: crate::Data, T: crate::Data>(
         .into_iter()
         .map(|effect| {
             Ok(match effect {
-                Effect::Send { to, message } if to == own => {
-                    AnyEffect::Send { to, message: Payload::late(message) }
-                }
-                Effect::Send { to, message } => {
-                    AnyEffect::Send { to, message: Payload::late_if_large(message)? }
-                }
+                Effect::Send { to, message } => AnyEffect::Send { to, message: Payload::late(message) },
                 Effect::SetTimer { timer, length } => {
                     AnyEffect::SetTimer { timer: Payload::new(timer)?, length }
                 }
@@ -269,21 +260,21 @@ impl<N: Node> AnyNode for N {
     fn init(&mut self, address: Address) -> Effects {
         let mut ctx = Context::new(address);
         Node::init(self, &mut ctx);
-        erase(address, ctx.into_effects())
+        erase(ctx.into_effects())
     }
     fn on_message(&mut self, address: Address, from: Address, message: &Payload) -> Effects {
         let mut ctx = Context::new(address);
         Node::on_message(self, from, expect_payload(message), &mut ctx);
-        erase(address, ctx.into_effects())
+        erase(ctx.into_effects())
     }
     fn on_timer(&mut self, address: Address, timer: &Payload) -> Effects {
         let mut ctx = Context::new(address);
         Node::on_timer(self, expect_payload(timer), &mut ctx);
-        erase(address, ctx.into_effects())
+        erase(ctx.into_effects())
     }
     fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
         let mut ctx = Context::new(address);
         Node::recover(self, durable, &mut ctx);
-        erase(address, ctx.into_effects())
+        erase(ctx.into_effects())
     }
 }

@@ -438,7 +438,13 @@ impl Local {
             (Unsaved { sent: Vec::new(), persisted: None }, self.timers.timers().len());
         for effect in effects {
             match effect {
-                AnyEffect::Send { to, message } => unsaved.sent.push((to, message)),
+                AnyEffect::Send { to, message } => {
+                    // A process hands over what it sends to itself as it is, and streams a large message from another thread.
+                    if to != address {
+                        message.encode_unless_large()?;
+                    }
+                    unsaved.sent.push((to, message));
+                }
                 AnyEffect::SetTimer { timer, length } if length.is_cancel() => {
                     self.cancel_timer(&timer, &mut old_timers)
                 }

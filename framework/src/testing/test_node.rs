@@ -45,7 +45,7 @@ impl<C: Client> AnyClient for C {
     fn invoke(&mut self, own: Address, command: C::Command) -> Effects {
         let mut ctx = Context::new(own);
         self.send_command(command, &mut ctx);
-        erase(own, ctx.into_effects())
+        erase(ctx.into_effects())
     }
 
     fn last_response(&self) -> Option<C::Response> {

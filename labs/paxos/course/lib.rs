@@ -15,6 +15,10 @@ mod lab;
 pub mod predicates;
 pub mod synod;
 
+// These replace the standard macros in the solution, whose profile has no debug assertions.
+#[doc(hidden)]
+pub use std::{assert as debug_assert, assert_eq as debug_assert_eq, assert_ne as debug_assert_ne};
+
 pub use design::{Design, Reconfigurable, changing_system, system};
 pub use inspect::{Inspect, SlotStatus};
 pub use installed::{AnyServer, Installable, Installed};

@@ -15,14 +15,14 @@ pub fn members(store: &KvStore) -> Option<BTreeSet<Address>> {
 }
 
 /// Returns the text that a store has under [`MEMBERS`].
-pub fn value(store: &KvStore) -> Option<String> {
+pub(crate) fn value(store: &KvStore) -> Option<String> {
     let get = KvCommand::Get { key: MEMBERS.to_owned() };
     let KvResponse::GetResult { value } = store.clone().execute(&get) else { return None };
     Some(value)
 }
 
 /// Returns the members that a value names.
-pub fn parse(value: &str) -> Option<BTreeSet<Address>> {
+pub(crate) fn parse(value: &str) -> Option<BTreeSet<Address>> {
     let server = |number: &str| number.parse().ok().filter(|number| *number > 0).map(Address::server);
     value.split('+').map(server).collect()
 }

@@ -23,6 +23,10 @@ pub mod small;
 
 use framework::Drift;
 
+// These replace the standard macros in the solution, whose profile has no debug assertions.
+#[doc(hidden)]
+pub use std::{assert as debug_assert, assert_eq as debug_assert_eq, assert_ne as debug_assert_ne};
+
 pub use admin::{AdminCommand, AdminParser, AdminReply, AdminRequest, AdminResponse, AdminWorkload};
 pub use configuration::Configuration;
 pub use design::{Design, Reconfigurable, Timeouts, add_servers, server_addresses, system};

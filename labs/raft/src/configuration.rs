@@ -46,7 +46,7 @@ impl Configuration {
 }
 
 /// `{1,2}`: a set of servers by their numbers.
-pub fn numbers(servers: &BTreeSet<Address>) -> String {
+pub(crate) fn numbers(servers: &BTreeSet<Address>) -> String {
     let names = servers.iter().map(|server| server.to_string().replace("server", ""));
     format!("{{{}}}", Vec::from_iter(names).join(","))
 }

@@ -13,13 +13,13 @@ use crate::testing::{TestClient, TestNode};
 pub struct Handled<N> {
     /// The copy.
     pub node: N,
-    /// The messages that it sent.
+    /// The messages that it sent, not yet encoded.
     pub sent: Vec<Envelope>,
     /// The timers that it set or cancelled.
     pub timers: Vec<PendingTimer>,
 }
 
-/// Delivers a message to a copy of its receiver. Returns `None` if the message has another type, or an effect has no bytes.
+/// Delivers a message to a copy of its receiver. Returns `None` if the message has another type, or a new timer has no bytes.
 pub fn deliver<N: TestNode>(node: &N, envelope: &Envelope) -> Option<Handled<N>> {
     let Envelope { from, to, message } = envelope;
     let [(message_type, _), _] = node.speaks();
@@ -28,7 +28,7 @@ pub fn deliver<N: TestNode>(node: &N, envelope: &Envelope) -> Option<Handled<N>>
     handle(node, *to, &|node| node.on_message(*to, *from, message))
 }
 
-/// Fires a timer at a copy of a node. Returns `None` if the timer has another type, or an effect has no bytes.
+/// Fires a timer at a copy of a node. Returns `None` if the timer has another type, or a new timer has no bytes.
 pub fn fire<N: TestNode>(node: &N, own: Address, timer: &Payload) -> Option<Handled<N>> {
     let [_, (timer_type, _)] = node.speaks();
     if timer.value_type() != timer_type {
@@ -37,7 +37,7 @@ pub fn fire<N: TestNode>(node: &N, own: Address, timer: &Payload) -> Option<Hand
     handle(node, own, &|node| node.on_timer(own, timer))
 }
 
-/// Gives a command to a copy of a client. Returns `None` if an effect has no bytes.
+/// Gives a command to a copy of a client. Returns `None` if a timer has no bytes.
 pub fn ask<C: TestClient>(client: &C, own: Address, command: &C::Command) -> Option<Handled<C>> {
     handle(client, own, &|client| client.invoke(own, command.clone()))
 }
