@@ -134,7 +134,7 @@ struct Output<'a> {
     excess: Excess<'a>,
 }
 
-/// What happens to a write beyond the limit of an [`Output`].
+/// The fate of a write beyond the limit of an [`Output`].
 enum Excess<'a> {
     /// It is appended, and the function learns the new length.
     Kept(fn(usize)),

@@ -1,4 +1,4 @@
-//! What the trace of a state shows beside its events.
+//! The parts of a state's past that a trace shows beside its events.
 
 use framework::testing::Envelope;
 use framework::testing::picture::Picture;
