@@ -143,8 +143,20 @@ enum Excess<'a> {
 }
 
 impl Output<'_> {
+    #[inline]
+    fn has_room(&self, len: usize) -> bool {
+        len <= self.bytes.capacity() - self.bytes.len() && self.bytes.len() + len <= self.limit
+    }
+
+    #[cold]
     #[inline(never)]
-    fn overflow(&mut self, mut data: &[u8]) -> Result<(), BufferFull> {
+    fn push_without_room(&mut self, byte: u8) -> Result<(), BufferFull> {
+        self.extend_without_room(&[byte])
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn extend_without_room(&mut self, mut data: &[u8]) -> Result<(), BufferFull> {
         let sink = match &mut self.excess {
             Excess::Streamed(sink) => sink,
             Excess::Kept(note) => {
@@ -167,24 +179,27 @@ impl Output<'_> {
     }
 }
 
-// These are not inline, or a lab's crate would optimize them again for each field.
+// A lab's crate optimizes what is inline again for each field, so only the common case of a byte is.
 impl Flavor for Output<'_> {
     type Output = Vec<u8>;
     type PushError = BufferFull;
     type FinalizeError = Infallible;
 
     fn try_extend(&mut self, data: &[u8]) -> Result<(), BufferFull> {
-        match data {
-            _ if self.bytes.len() + data.len() > self.limit => return self.overflow(data),
-            // Most slices are varints of one byte, for which a call of `memcpy` costs more than the copy.
-            [byte] => self.bytes.push(*byte),
-            _ => self.bytes.extend_from_slice(data),
+        if !self.has_room(data.len()) {
+            return self.extend_without_room(data);
         }
+        self.bytes.extend_from_slice(data);
         Ok(())
     }
 
-    fn try_push(&mut self, data: u8) -> Result<(), BufferFull> {
-        self.try_extend(&[data])
+    #[inline]
+    fn try_push(&mut self, byte: u8) -> Result<(), BufferFull> {
+        if self.bytes.len() == self.bytes.capacity() || self.bytes.len() >= self.limit {
+            return self.push_without_room(byte);
+        }
+        self.bytes.push(byte);
+        Ok(())
     }
 
     fn finalize(self) -> Result<Vec<u8>, Infallible> {
@@ -222,7 +237,7 @@ pub(crate) fn short_type_name<T: ?Sized>() -> &'static str {
 
 fn without_path(full: &'static str) -> &'static str {
     let head = full.find('<').map_or(full, |generic| &full[..generic]);
-    head.rfind("::").map_or(head, |colons| &head[colons + 2..])
+    head.rfind(':').map_or(head, |colon| &head[colon + 1..])
 }
 
 #[cfg(test)]

@@ -4,7 +4,9 @@ use framework::Address;
 use framework::testing::Predicate;
 use framework::testing::predicate::{client_done, client_has_results};
 use raft::drawn::{Family, Plan, Threat};
-use raft::predicates::{lease_guidance, lease_reads_are_current, lease_rules, reads_alone, term_above};
+use raft::predicates::{
+    lease_guidance, lease_reads_are_current, lease_rules, reads_alone, term_above, too_many_timers,
+};
 use raft::{CLOCK_DRIFT, Inspect, Options, Reconfigurable};
 use raftkit::guided::{administered, check_part, drawn, plans};
 use raftkit::{
@@ -118,14 +120,5 @@ fn knows_commit<D: Reconfigurable>(server: Address, after: u64) -> Predicate {
     let name = format!("{server} knows an entry of a term after {after} to be committed");
     about(server, name, move |node: &D::Server| {
         node.entry(node.commit_index()).is_some_and(|entry| entry.term > after)
-    })
-}
-
-/// A correct design may set a wait for every request that arrives, and duplicates arrive without end. A search refuses more than 32.
-fn too_many_timers() -> Predicate {
-    Predicate::holds("a server has more than 12 pending leases and waits", |view| {
-        let timed =
-            |node| view.timers(node).iter().filter(|pending| pending.length.timed().is_some()).count();
-        view.addresses().any(|node| timed(node) > 12)
     })
 }

@@ -61,6 +61,11 @@ pub trait Source {
     /// The index of an address, in one virtual call instead of one for each node.
     #[doc(hidden)]
     fn index_of_address(&self, address: Address) -> Option<usize> {
+        // Most systems begin with their servers, in the order of their numbers.
+        let likely = usize::from(address.number().unwrap_or_default()).wrapping_sub(1);
+        if likely < self.len() && self.address(likely) == address {
+            return Some(likely);
+        }
         (0..self.len()).find(|i| self.address(*i) == address)
     }
     /// The fields of node `i` and whether it is up, in one virtual call.

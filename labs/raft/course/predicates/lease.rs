@@ -1,5 +1,7 @@
 //! Leases, recognized by their effect, since tests know no field of a solution: a copy of the leader is given a read. (Part 9)
 
+use std::borrow::Cow;
+
 use clientserver::{KvCommand, KvResponse};
 use framework::Address;
 use framework::testing::predicate::trial::{ask, deliver};
@@ -24,11 +26,11 @@ pub fn reads_alone<D: Design + Default>(server: Address, node: &D::Server) -> bo
 fn answer<D: Design + Default>(server: Address, node: &D::Server) -> Option<KvResponse> {
     let asked = ask(&D::default().client(&[server]), READER, &KvCommand::Get { key: "k".to_owned() })?;
 
-    let mut node = node.clone();
+    let mut node = Cow::Borrowed(node);
     let mut sent = Vec::new();
     for request in asked.sent.iter().filter(|request| request.to == server) {
-        let handled = deliver(&node, request)?;
-        node = handled.node;
+        let handled = deliver(&*node, request)?;
+        node = Cow::Owned(handled.node);
         sent.extend(handled.sent);
     }
 
@@ -147,4 +149,13 @@ fn reading<'a, D: Design + Default>(path: &Execution<'a>, number: usize) -> Opti
     let server = path.event(number).node();
     let node = path.after(number).node::<D::Server>(server)?;
     reads_alone::<D>(server, node).then_some((server, node))
+}
+
+/// A correct design may set a wait for every request that arrives, and duplicates arrive without end. A search refuses more than 32.
+pub fn too_many_timers() -> Predicate {
+    Predicate::holds("a server has more than 12 pending leases and waits", |view| {
+        let timed =
+            |node| view.timers(node).iter().filter(|pending| pending.length.timed().is_some()).count();
+        view.addresses().any(|node| timed(node) > 12)
+    })
 }
