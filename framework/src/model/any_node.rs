@@ -37,21 +37,15 @@ pub enum AnyEffect {
 
 /// Erases the types of a handler's effects. Messages are not encoded yet, since a property that tries a handler never needs their bytes.
 pub(crate) fn erase<M: crate::Data, T: crate::Data>(effects: Vec<Effect<M, T>>) -> Effects {
-    if effects.is_empty() {
-        return Ok(Vec::new());
+    let mut erased = Vec::with_capacity(effects.len());
+    for effect in effects {
+        erased.push(match effect {
+            Effect::Send { to, message } => AnyEffect::Send { to, message: Payload::late(message) },
+            Effect::SetTimer { timer, length } => AnyEffect::SetTimer { timer: Payload::new(timer)?, length },
+            Effect::Persist(durable) => AnyEffect::Persist(durable),
+        });
     }
-    effects
-        .into_iter()
-        .map(|effect| {
-            Ok(match effect {
-                Effect::Send { to, message } => AnyEffect::Send { to, message: Payload::late(message) },
-                Effect::SetTimer { timer, length } => {
-                    AnyEffect::SetTimer { timer: Payload::new(timer)?, length }
-                }
-                Effect::Persist(durable) => AnyEffect::Persist(durable),
-            })
-        })
-        .collect()
+    Ok(erased)
 }
 
 /// The effects of a handler, or the reason why they have no bytes.
