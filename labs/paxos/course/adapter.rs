@@ -26,6 +26,7 @@ impl Design for Handout {
     }
 
     fn client(&self, servers: &[Address]) -> PaxosClient {
+        debug_assert!(!servers.is_empty(), "a client needs a server");
         PaxosClient::new(servers.to_vec())
     }
 
