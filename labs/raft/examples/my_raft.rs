@@ -18,6 +18,7 @@ fn voter_crashes(test: &mut SearchTest) -> Result<Reached, Failed> {
     let start = test.lab(&raft::Raft, "--servers 3 --clients 1")?;
     let mut script = test.script(&start);
     // "" matches any message or timer. Give a kind, or a part of the text, to choose one.
+    // If your server counts ticks until it stands for election, repeat the next line for each tick.
     script.fire("server1", "")?;
     script.deliver("server1", "server2", "")?;
     script.crash("server2")?;

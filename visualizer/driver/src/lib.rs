@@ -53,7 +53,7 @@ use std::process::ExitCode as ProcessExitCode;
 use framework::testing::Lab;
 use host::shell::{Console, ExitCode};
 use job::process::{answer_search, supervised, unsupervised};
-use job::{amount, set_up};
+use job::set_up;
 use trace::question::Job;
 
 pub use command::Prepared as PreparedSearch;

@@ -276,17 +276,7 @@ fn arguments(command: &Command, matches: &ArgMatches) -> Vec<Argument> {
     by_place.into_values().collect()
 }
 
-pub(crate) fn with_own_options(command: Command, own: &[LabOption]) -> Command {
-    // A part is about what a search checks.
-    command.args(own.iter().map(|option| {
-        own_option(option)
-            .long_help(None)
-            .help(option.help.replace("\n\n", ". "))
-            .hide(option.name == help::PART)
-    }))
-}
-
-fn own_option(option: &LabOption) -> Arg {
+pub(crate) fn own_option(option: &LabOption) -> Arg {
     let arg = valued(option.name, "VALUE").default_value(option.default);
     let arg = arg.hide_default_value(option.default.is_empty()).help_heading("This lab");
     match option.help.split_once("\n\n") {

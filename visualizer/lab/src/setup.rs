@@ -34,7 +34,7 @@ fn set_up(console: &mut Console<'_>) -> Result<ExitCode, ExitCode> {
     })?;
 
     if !(has_suites && has_programs) {
-        console.error("some code does not compile, see above; everything else is ready");
+        console.error("some code does not compile, and `cargo check` shows why; everything else is ready, so you need not set up again");
         return Err(ExitCode::DoesNotCompile);
     }
     let seconds = began.elapsed().as_secs();

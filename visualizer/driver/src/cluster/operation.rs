@@ -7,8 +7,8 @@ use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 use deploy::{Gateway, PeerCertificates, Plan};
+use job::amount;
 
-use crate::amount;
 use crate::options::{flag, valued};
 
 const HEADING: &str = "Operation (kept for later starts)";

@@ -10,10 +10,10 @@ use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use deploy::Gateway;
 use framework::Address;
 use framework::testing::{Lab, LabOption, LabOptions};
+use job::amount;
 
 use super::operation::Operation;
-use crate::amount;
-use crate::options::{own_options, valued, with_own_options};
+use crate::options::{own_option, own_options, valued};
 
 const DIR: &str = "The folder of the cluster: its configuration, and each node's disk and output";
 
@@ -182,6 +182,16 @@ fn parse<Request: FromArgMatches>(command: Command, args: &[OsString]) -> Result
 pub(super) fn example(lab: &dyn Lab) -> String {
     let first = lab.default_workload().and_then(|workload| workload.split(',').next()).unwrap_or("COMMAND");
     first.replace("-%a", "").replace("%a", "v")
+}
+
+fn with_own_options(command: Command, own: &[LabOption]) -> Command {
+    // A part is about what a search checks.
+    command.args(own.iter().map(|option| {
+        own_option(option)
+            .long_help(None)
+            .help(option.help.replace("\n\n", ". "))
+            .hide(option.name == crate::help::PART)
+    }))
 }
 
 fn with_servers(command: Command) -> Command {
