@@ -10,7 +10,7 @@ use crate::encoding::{self, DecodeError, EncodeError};
 use crate::model::action::Action;
 use crate::node::Node;
 use crate::payload::Payload;
-use crate::testing::workload::{AnyWorker, Pace};
+use crate::testing::workload::worker::{AnyWorker, Pace};
 use crate::timer::TimerLength;
 use crate::value::{Value, variants};
 

@@ -9,7 +9,7 @@ use crate::address::Address;
 use crate::client::Client;
 use crate::context::Durable;
 use crate::encoding::{self, DecodeError, EncodeError};
-use crate::model::{AnyNode, Effects};
+use crate::model::any_node::{AnyNode, Effects};
 use crate::node::{Data, Node};
 use crate::payload::Payload;
 use crate::testing::test_node::{AnyClient, TestNode};

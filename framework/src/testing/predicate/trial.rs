@@ -6,7 +6,7 @@ use crate::address::Address;
 use crate::context::{Durable, with_picks};
 use crate::model::{AnyEffect, Effects, Envelope, PendingTimer};
 use crate::payload::Payload;
-use crate::testing::{TestClient, TestNode};
+use crate::testing::test_node::{TestClient, TestNode};
 
 /// A copy of a node after a handler, with the handler's effects.
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 //! The commands of clients in a test, with expected results, and the worker that feeds them to a client.
 
 mod template;
-mod worker;
+pub(crate) mod worker;
 
 use std::fmt;
 use std::sync::Arc;
