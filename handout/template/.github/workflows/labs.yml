@@ -16,7 +16,7 @@ jobs:
           cargo test --locked --no-fail-fast --workspace --exclude 'everyorder-*' --exclude 'etcd*' --exclude testkit
           --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude allocator --exclude coverage
           --exclude dataflow --exclude format --exclude prove --exclude prover --exclude relocation --exclude renamed
-          --exclude student --exclude viewer
+          --exclude student --exclude viewer --exclude paxossuites --exclude raftsuites
       - name: points
         if: always()
         run: |
