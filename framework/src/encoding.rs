@@ -134,7 +134,7 @@ struct Output<'a> {
     excess: Excess<'a>,
 }
 
-/// The fate of a write beyond the limit of an [`Output`].
+/// The handling of a write that exceeds the limit of an [`Output`].
 enum Excess<'a> {
     /// It is appended, and the function learns the new length.
     Kept(fn(usize)),
@@ -179,7 +179,7 @@ impl Output<'_> {
     }
 }
 
-// A lab's crate optimizes what is inline again for each field, so only the common case of a byte is.
+// Inline code is optimized again for each field of a lab's types, so only `try_push`, the most frequent call, is inline.
 impl Flavor for Output<'_> {
     type Output = Vec<u8>;
     type PushError = BufferFull;

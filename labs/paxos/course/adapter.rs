@@ -26,6 +26,7 @@ impl Design for Handout {
     }
 
     fn client(&self, servers: &[Address]) -> PaxosClient {
+        // Without a use of this macro, its import in `lib.rs` would warn in some solutions.
         debug_assert!(!servers.is_empty(), "a client needs a server");
         PaxosClient::new(servers.to_vec())
     }

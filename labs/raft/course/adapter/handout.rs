@@ -24,6 +24,7 @@ impl Design for Handout {
     }
 
     fn client(&self, servers: &[Address]) -> RaftClient {
+        // Without a use of this macro, its import in `lib.rs` would warn in some solutions.
         debug_assert!(!servers.is_empty(), "a client needs a server");
         RaftClient::new(servers.to_vec())
     }
