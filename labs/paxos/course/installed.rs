@@ -3,11 +3,10 @@
 use std::any::TypeId;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use clientserver::{AmoCommand, KvCommand, KvResponse, KvStore};
-use framework::testing::{AnyNode, Boxed, BoxedClient, Holds};
+use framework::testing::{AnyNode, Boxed, BoxedClient, Holds, Installation};
 use framework::{Address, Client, Node};
 
 use crate::design::{Design, Reconfigurable};
@@ -32,14 +31,13 @@ pub(crate) type Server = Boxed<dyn AnyServer>;
 
 /// The functions that create the nodes of a design.
 struct Nodes {
-    design: TypeId,
     server: fn(Address, &[Address]) -> Server,
     changing: fn(Address, &[Address], u64) -> Server,
     client: fn(&[Address]) -> BoxedClient<KvCommand, KvResponse>,
     client_retry: fn() -> Duration,
 }
 
-static NODES: OnceLock<Nodes> = OnceLock::new();
+static NODES: Installation<Nodes> = Installation::empty();
 
 impl Installed {
     /// Makes this design stand for `D`, in the whole process.
@@ -48,22 +46,13 @@ impl Installed {
     ///
     /// When it already stands for another one.
     pub fn install<D: Installable>() {
-        Self::set(Nodes {
-            design: TypeId::of::<D>(),
+        let nodes = Nodes {
             server: |own, servers| Boxed::new(D::default().server(own, servers)),
             changing: |own, members, alpha| Boxed::new(D::default().changing(own, members, alpha)),
             client: |servers| Boxed::new(D::default().client(servers)),
             client_retry: || D::default().client_retry(),
-        });
-    }
-
-    fn set(nodes: Nodes) {
-        let design = nodes.design;
-        assert!(NODES.get_or_init(|| nodes).design == design, "a process installs only one design");
-    }
-
-    fn nodes() -> &'static Nodes {
-        NODES.get().expect("a program installs the solution before it runs a suite")
+        };
+        NODES.set(TypeId::of::<D>(), nodes);
     }
 }
 
@@ -72,21 +61,21 @@ impl Design for Installed {
     type Client = BoxedClient<KvCommand, KvResponse>;
 
     fn server(&self, own: Address, servers: &[Address]) -> Server {
-        (Self::nodes().server)(own, servers)
+        (NODES.get().server)(own, servers)
     }
 
     fn client(&self, servers: &[Address]) -> Self::Client {
-        (Self::nodes().client)(servers)
+        (NODES.get().client)(servers)
     }
 
     fn client_retry(&self) -> Duration {
-        (Self::nodes().client_retry)()
+        (NODES.get().client_retry)()
     }
 }
 
 impl Reconfigurable for Installed {
     fn changing(&self, own: Address, members: &[Address], alpha: u64) -> Server {
-        (Self::nodes().changing)(own, members, alpha)
+        (NODES.get().changing)(own, members, alpha)
     }
 }
 

@@ -2,10 +2,9 @@
 
 use std::any::TypeId;
 use std::fmt::Debug;
-use std::sync::OnceLock;
 
 use clientserver::{KvCommand, KvResponse, KvStore};
-use framework::testing::{AnyNode, Boxed, BoxedClient, Holds};
+use framework::testing::{AnyNode, Boxed, BoxedClient, Holds, Installation};
 use framework::{Address, Client, Node};
 
 use crate::admin::{AdminCommand, AdminResponse};
@@ -28,7 +27,6 @@ pub(crate) type Server = Boxed<dyn AnyServer>;
 
 /// The functions that create the nodes of a design.
 struct Nodes {
-    design: TypeId,
     server: fn(Address, &[Address], &Options) -> Server,
     client: fn(&[Address]) -> BoxedClient<KvCommand, KvResponse>,
     admin: fn(&[Address]) -> BoxedClient<AdminCommand, AdminResponse>,
@@ -47,27 +45,18 @@ impl<const HAS_LEASES: bool> InstalledNodes<HAS_LEASES> {
         D::Client: Client<Command = KvCommand, Response = KvResponse>,
         D::Admin: Client<Command = AdminCommand, Response = AdminResponse>,
     {
-        Self::set(Nodes {
-            design: TypeId::of::<D>(),
+        let nodes = Nodes {
             server: |own, members, options| Boxed::new(D::default().server(own, members, options)),
             client: |servers| Boxed::new(D::default().client(servers)),
             admin: |servers| Boxed::new(D::default().admin(servers)),
             timeouts: || D::default().timeouts(),
-        });
+        };
+        Self::nodes().set(TypeId::of::<D>(), nodes);
     }
 
-    fn set(nodes: Nodes) {
-        let design = nodes.design;
-        assert!(Self::cell().get_or_init(|| nodes).design == design, "a process installs only one design");
-    }
-
-    fn nodes() -> &'static Nodes {
-        Self::cell().get().expect("a program installs the solution before it runs a suite")
-    }
-
-    fn cell() -> &'static OnceLock<Nodes> {
-        static WITH_LEASES: OnceLock<Nodes> = OnceLock::new();
-        static WITHOUT: OnceLock<Nodes> = OnceLock::new();
+    fn nodes() -> &'static Installation<Nodes> {
+        static WITH_LEASES: Installation<Nodes> = Installation::empty();
+        static WITHOUT: Installation<Nodes> = Installation::empty();
         if HAS_LEASES { &WITH_LEASES } else { &WITHOUT }
     }
 }
@@ -77,15 +66,15 @@ impl<const HAS_LEASES: bool> Design for InstalledNodes<HAS_LEASES> {
     type Client = BoxedClient<KvCommand, KvResponse>;
 
     fn server(&self, own: Address, members: &[Address], options: &Options) -> Server {
-        (Self::nodes().server)(own, members, options)
+        (Self::nodes().get().server)(own, members, options)
     }
 
     fn client(&self, servers: &[Address]) -> Self::Client {
-        (Self::nodes().client)(servers)
+        (Self::nodes().get().client)(servers)
     }
 
     fn timeouts(&self) -> Timeouts {
-        (Self::nodes().timeouts)()
+        (Self::nodes().get().timeouts)()
     }
 }
 
@@ -93,7 +82,7 @@ impl<const HAS_LEASES: bool> Reconfigurable for InstalledNodes<HAS_LEASES> {
     type Admin = BoxedClient<AdminCommand, AdminResponse>;
 
     fn admin(&self, servers: &[Address]) -> Self::Admin {
-        (Self::nodes().admin)(servers)
+        (Self::nodes().get().admin)(servers)
     }
 }
 

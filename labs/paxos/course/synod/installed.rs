@@ -2,9 +2,8 @@
 
 use std::any::TypeId;
 use std::fmt::Debug;
-use std::sync::OnceLock;
 
-use framework::testing::{AnyNode, Boxed, Holds};
+use framework::testing::{AnyNode, Boxed, Holds, Installation};
 use framework::{Address, Node};
 
 use crate::synod::{Accepts, Decides, Design};
@@ -18,12 +17,11 @@ type Acceptor = Boxed<dyn AnyAcceptor>;
 
 /// The functions that create the nodes of a design.
 struct Nodes {
-    design: TypeId,
     proposer: fn(u64, u64, &[Address], &str) -> Proposer,
     acceptor: fn() -> Acceptor,
 }
 
-static NODES: OnceLock<Nodes> = OnceLock::new();
+static NODES: Installation<Nodes> = Installation::empty();
 
 impl Installed {
     /// Makes this design stand for `D`, in the whole process.
@@ -32,22 +30,13 @@ impl Installed {
     ///
     /// When it already stands for another one.
     pub fn install<D: Design<Proposer: Node, Acceptor: Node> + Default>() {
-        Self::set(Nodes {
-            design: TypeId::of::<D>(),
+        let nodes = Nodes {
             proposer: |number, proposers, acceptors, value| {
                 Boxed::new(D::default().proposer(number, proposers, acceptors, value))
             },
             acceptor: || Boxed::new(D::default().acceptor()),
-        });
-    }
-
-    fn set(nodes: Nodes) {
-        let design = nodes.design;
-        assert!(NODES.get_or_init(|| nodes).design == design, "a process installs only one design");
-    }
-
-    fn nodes() -> &'static Nodes {
-        NODES.get().expect("a program installs the solution before it runs a suite")
+        };
+        NODES.set(TypeId::of::<D>(), nodes);
     }
 }
 
@@ -56,11 +45,11 @@ impl Design for Installed {
     type Acceptor = Acceptor;
 
     fn proposer(&self, number: u64, proposers: u64, acceptors: &[Address], value: &str) -> Proposer {
-        (Self::nodes().proposer)(number, proposers, acceptors, value)
+        (NODES.get().proposer)(number, proposers, acceptors, value)
     }
 
     fn acceptor(&self) -> Acceptor {
-        (Self::nodes().acceptor)()
+        (NODES.get().acceptor)()
     }
 }
 
