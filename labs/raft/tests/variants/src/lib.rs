@@ -32,11 +32,15 @@ impl Design for Variant {
     }
 
     fn client(&self, servers: &[Address]) -> VariantClient {
-        VariantClient::new(self.routing, servers)
+        VariantClient::new(self, servers)
     }
 
     fn timeouts(&self) -> raft::Timeouts {
-        raft::Handout.timeouts()
+        let usual = raft::Handout.timeouts();
+        match self.quirk {
+            Quirk::HastyClient => raft::Timeouts { client_retry: usual.client_retry / 4, ..usual },
+            _ => usual,
+        }
     }
 }
 
@@ -44,6 +48,6 @@ impl Reconfigurable for Variant {
     type Admin = VariantAdmin;
 
     fn admin(&self, servers: &[Address]) -> VariantAdmin {
-        VariantAdmin::new(self.routing, servers)
+        VariantAdmin::new(self, servers)
     }
 }

@@ -257,10 +257,11 @@ pub const SIXTEEN: Variant = Variant {
 };
 
 /// A correct design with each of the quirks.
-pub const QUIRKY: [Variant; 3] = [
+pub const QUIRKY: [Variant; 4] = [
     Variant { quirk: Quirk::CountsLateVotes, ..NAIVE },
     Variant { quirk: Quirk::RefusesRepeats, ..NAIVE },
     Variant { quirk: Quirk::MatchMayShrink, ..BATCHING },
+    Variant { quirk: Quirk::HastyClient, ..NAIVE },
 ];
 
 /// The designs that send one entry or all, with names.
@@ -286,7 +287,7 @@ pub const TIMED: [(&str, Variant); 5] = [
 ];
 
 /// The names of [`QUIRKY`].
-pub const QUIRKS: [&str; 3] = ["counts-late-votes", "refuses-repeats", "match-may-shrink"];
+pub const QUIRKS: [&str; 4] = ["counts-late-votes", "refuses-repeats", "match-may-shrink", "hasty-client"];
 
 /// The correct designs, by name.
 pub fn right() -> impl Iterator<Item = (&'static str, Variant)> {

@@ -242,6 +242,8 @@ pub enum Quirk {
     AsksAtStart,
     /// A server saves a new term by itself, before it saves the rest of the handler's changes.
     SavesTermFirst,
+    /// A client repeats its request much sooner than the handout's does.
+    HastyClient,
 }
 
 impl Quirk {
