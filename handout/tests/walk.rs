@@ -103,6 +103,14 @@ fn a_newcomer_implements_lab_0() {
     assert!(!text.contains("warning") && !text.contains("Compiling framework"), "{text}");
     assert!(text.contains("nothing to hand in"), "{text}");
 
+    // After the installation step, no command waits for the course's code.
+    let (code, text) = copy.lab("setup");
+    assert!(code == Some(0) && text.contains("Ready after"), "{text}");
+    for target in ["--bin viewer", "--bin student", "--bin pingpong-driver", "--package coverage"] {
+        let (code, text) = copy.cargo(&format!("build {target}"));
+        assert!(code == Some(0) && !text.contains("Compiling"), "{target}: {text}");
+    }
+
     // A mistake: the search shows it, and the command that it prints steps through it.
     implement(&copy);
     let (code, text) = copy.cargo("test --test pingpong");
