@@ -104,7 +104,7 @@ impl Layout {
 
     /// Returns the words of a local's masks of no-ops.
     pub(super) fn masks(&self) -> usize {
-        self.in_words.iter().sum()
+        self.known_start[0] - self.no_op_start[0]
     }
 
     /// Returns the place of an event in a local's masks of no-ops: word and bit.
@@ -152,6 +152,11 @@ impl Layout {
 
     pub(crate) fn words(&self, group: usize) -> usize {
         self.in_words[group]
+    }
+
+    /// Returns the number of groups of events.
+    pub(super) fn groups(&self) -> usize {
+        self.in_words.len()
     }
 
     /// Returns the words of all masks of known events.

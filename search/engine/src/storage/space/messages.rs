@@ -20,11 +20,14 @@ pub(crate) struct Messages {
     pairs: Vec<Pair>,
     count: usize,
     bytes: u64,
+    /// The senders and receivers between which the messages have begun a further word of a set, since the records were last widened.
+    pub(super) grown: Vec<(usize, usize)>,
 }
 
 impl Messages {
     pub(super) fn new(nodes: usize) -> Self {
-        Self { nodes, pairs: (0..nodes * (nodes + 1)).map(|_| Pair::default()).collect(), count: 0, bytes: 0 }
+        let pairs = (0..nodes * (nodes + 1)).map(|_| Pair::default()).collect();
+        Self { nodes, pairs, count: 0, bytes: 0, grown: Vec::new() }
     }
 
     #[inline]
@@ -57,6 +60,7 @@ impl Messages {
         }
         let number = u32::try_from(pair.envelopes.len()).expect("fewer than 2^20 messages between two nodes");
         assert!(number < 1 << super::BIT_BITS, "fewer than 2^20 messages between two nodes");
+        self.grown.extend(number.is_multiple_of(64).then_some((from, to)));
         pair.envelopes.push(envelope());
         pair.hashes.push(hash);
         self.count += 1;

@@ -18,6 +18,7 @@ mod fairness;
 mod faults;
 mod hashes;
 mod intern;
+mod layouts;
 mod memory;
 mod messages;
 mod monitors;
@@ -275,8 +276,8 @@ impl Space {
             handled_bytes: 0,
             memo_misses: 0,
         };
-        space.layouts = space.make_layouts();
-        space.sources = space.make_sources();
+        space.layouts = (0..space.len()).map(|node| space.make_layout(node)).collect();
+        space.sources = (0..space.len()).map(|node| space.make_sources(node)).collect();
         Ok(space)
     }
 

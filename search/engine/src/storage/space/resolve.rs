@@ -9,9 +9,8 @@ use host::supervisor::Supervision;
 use serde::{Deserialize, Serialize};
 use tracefile::numbers::{bytes, counted};
 
-use super::components::{FaultyEvents, Source};
 use super::successors::STEPS_PER_TASK;
-use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
+use super::{ComponentId, EventId, GROUPS_MAX, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
 use crate::model::pool::{Pool, Trial, not_returned};
@@ -407,85 +406,6 @@ impl Space {
         }
         *wanted = left;
         Ok(passed_over)
-    }
-
-    /// Makes room in the records for the current messages and timers.
-    pub(super) fn widen(&mut self) {
-        let layouts = self.make_layouts();
-        if layouts == self.layouts {
-            return;
-        }
-        for ((node, old), new) in self.nodes.iter_mut().zip(&self.layouts).zip(&layouts) {
-            if old != new {
-                node.components.relayout(old, new);
-                let mut no_ops = vec![0; node.locals.len() * new.masks()];
-                if old.masks() > 0 {
-                    let masks = node.no_ops.chunks_exact(old.masks());
-                    for (from, to) in masks.zip(no_ops.chunks_exact_mut(new.masks())) {
-                        new.widen_masks(old, from, to);
-                    }
-                }
-                node.no_ops = no_ops;
-            }
-        }
-        self.layouts = layouts;
-        self.sources = self.make_sources();
-    }
-
-    pub(super) fn make_layouts(&self) -> Vec<Layout> {
-        // Powers of two, so that records are not moved for every 64 messages; no words if nothing is sent.
-        let words = |count: usize| if count == 0 { 0 } else { count.div_ceil(64).next_power_of_two() };
-        (0..self.len())
-            .map(|i| {
-                let out = (0..=self.len()).map(|to| words(self.messages.count(i, to))).collect();
-                let mut incoming: Vec<usize> =
-                    (0..self.len()).map(|from| words(self.messages.count(from, i))).collect();
-                incoming.push(words(self.nodes[i].own_events.len()));
-                let layer = incoming.len();
-                incoming = incoming.repeat(self.layers);
-                Layout::new(out, incoming, layer - 1)
-            })
-            .collect()
-    }
-
-    pub(super) fn make_sources(&self) -> Vec<Vec<Source>> {
-        (0..self.len())
-            .map(|i| {
-                let own = &self.layouts[i];
-                let mut sources = Vec::new();
-                for group in 0..self.groups() * self.layers {
-                    let (layer, base) = (group / self.groups(), group % self.groups());
-                    let own_events = base == self.own_group();
-                    let allowed =
-                        own_events || self.delivery.may_deliver(self.addresses[base], self.addresses[i]);
-                    let may_crash = self.may_crash(i);
-                    if own.words(group) == 0 || !allowed || (layer > 0 && !may_crash) {
-                        continue;
-                    }
-                    let (sender, set) = if own_events {
-                        (i, own.timers().start)
-                    } else {
-                        (base, self.layouts[base].out(i).start)
-                    };
-                    sources.extend((0..own.words(group)).map(|w| Source {
-                        sender,
-                        first: EventId::new(group, w * 64),
-                        set: set + w,
-                        no_op: own.no_op(group) + w,
-                        known: own.known(group) + w,
-                        faults: match layer {
-                            0 if own_events && w == 0 && self.faults.is_some() => {
-                                FaultyEvents::CrashAndRestart
-                            }
-                            0 => FaultyEvents::None,
-                            _ if own_events && w == 0 => FaultyEvents::AllAndRestart,
-                            _ => FaultyEvents::All,
-                        },
-                    }));
-                }
-                sources
-            })
-            .collect()
     }
 }
 

@@ -1,4 +1,4 @@
-//! Ten classic protocols on FIFO links. Each has a counterpart in the folder `promela`.
+//! Ten classic protocols on FIFO links. Each has a counterpart in the folder `promela`. A token ring measures the cost of a node.
 
 mod cache;
 mod commit;
@@ -9,6 +9,7 @@ mod mutex;
 mod ring;
 mod safra;
 mod snapshot;
+mod token;
 mod window;
 
 use everyorder::{Address, Links, Model, Node};
@@ -47,6 +48,7 @@ pub(crate) fn model(name: &str, size: u16, variant: Variant) -> Option<Model> {
         "ring" => ring::model(size, variant),
         "safra" => safra::model(size, variant),
         "snapshot" => snapshot::model(size, variant),
+        "token" => token::model(size),
         "window" => window::model(size, variant),
         _ => return None,
     };
