@@ -131,7 +131,7 @@ fn reductions_switch_themselves_off_on_reliable_links() {
         matches!(searched.details.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("reliable links"))
     );
     let coverage = &searched.results.coverage;
-    assert!(coverage.symmetry.starts_with("off") && coverage.commutation.starts_with("off"), "{coverage}");
+    assert!(coverage.symmetry.starts_with("off") && coverage.commutation == "on", "{coverage}");
     assert_eq!(searched.results.stats.digests, plain.stats.digests);
 }
 

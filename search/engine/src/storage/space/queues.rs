@@ -89,9 +89,18 @@ impl Space {
 
     /// Replaces `enabled` by the events that may change a state of a system that has [only queues](Self::has_only_queues). They are in
     /// the order of [`for_each_step`](Self::for_each_step).
+    ///
+    /// Of the nodes before `last_moved`, it lists only the deliveries of that node's messages. Their other events were enabled before its
+    /// step, and commute with that. Returns one of those that delivers a message of another node.
     #[inline]
-    pub(crate) fn list_enabled(&self, ids: &[ComponentId], enabled: &mut Vec<Enabled>) {
+    pub(crate) fn list_enabled(
+        &self,
+        ids: &[ComponentId],
+        last_moved: usize,
+        enabled: &mut Vec<Enabled>,
+    ) -> Option<Enabled> {
         let nodes = self.len();
+        let mut skipped = None;
         enabled.clear();
 
         for sender in 0..nodes {
@@ -100,10 +109,20 @@ impl Space {
                 let node = usize::from(arrival.to);
                 let waits = self.has_choices() && self.local(node, ids[node]).is_choosing();
                 let event = EventId::new(sender, arrival.bit as usize);
-                if self.is_connected(sender, node) && !waits {
-                    let delivered = arrival.after;
-                    enabled.push(Enabled { node: arrival.to, sender: sender as u16, event, delivered });
+                if !self.is_connected(sender, node) || waits {
+                    continue;
                 }
+
+                let delivery =
+                    Enabled { node: arrival.to, sender: sender as u16, event, delivered: arrival.after };
+                if node >= last_moved || sender == last_moved {
+                    enabled.push(delivery);
+                } else if sender != node {
+                    skipped = Some(delivery);
+                }
+            }
+            if sender < last_moved {
+                continue;
             }
 
             let layout = &self.layouts[sender];
@@ -121,6 +140,7 @@ impl Space {
         }
 
         enabled.sort_unstable_by_key(|it| u64::from(it.node) << 32 | u64::from(it.event.0));
+        skipped
     }
 
     /// Looks up the effect of an enabled event.

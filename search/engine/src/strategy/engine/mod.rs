@@ -148,8 +148,8 @@ impl<'s> Engine<'s> {
             false => None,
         };
         // The other order of two events may lead to a state for which another one stands. That one was reached in another way.
-        let commutation =
-            settings.commutation_off().is_none() && space.symmetry.is_none() && space.coupling.is_none();
+        let commutes = space.coupling.is_none() || space.has_only_queues() && space.capacity.is_none();
+        let commutation = commutes && settings.commutation_off().is_none() && space.symmetry.is_none();
         let threads = settings.threads.unwrap_or_else(default_threads).max(1);
         // With one thread, the fatal code is always the same, and nothing after it has run.
         let threads = if settings.supervision.thorough { 1 } else { threads };
@@ -494,8 +494,10 @@ impl<'s> Engine<'s> {
                     "off because a history variable sees every event"
                 }
                 None if space.is_timed() => "off because real time orders the events of different nodes",
-                None if space.coupling.is_some() => "off because a step can disable an event of another node",
-                None => "off because a state stands for others",
+                None if space.coupling.is_none() || space.symmetry.is_some() => {
+                    "off because a state stands for others"
+                }
+                None => "off because a step can disable an event of another node",
                 Some(reason) => reason,
             }
             .to_owned(),

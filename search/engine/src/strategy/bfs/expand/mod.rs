@@ -186,18 +186,17 @@ impl Expander<'_> {
         self.engine.pool.try_each(small, outputs.iter_mut().zip(blocks), expand)
     }
 
-    /// Returns the states of a block, without those at which the search does not continue.
-    fn open_states(&self, block: &Block<'_>) -> impl Iterator<Item = StateIndex> {
+    /// Returns the states of a block, without those at which the search does not continue. Each has the node that has moved last.
+    fn open_states(&self, block: &Block<'_>) -> impl Iterator<Item = (StateIndex, u8)> {
         let states = &self.storage.shards[block.shard];
-        let open =
-            block.records.clone().filter(|record| states.moved_in(block.part, *record).node != Moved::SKIP);
-        open.map(|record| state_index(block.shard, record))
+        let with_node = |record| (state_index(block.shard, record), states.moved_in(block.part, record).node);
+        block.records.clone().map(with_node).filter(|(_, node)| *node != Moved::SKIP)
     }
 
     /// Expands a block event by event, because the masks of components do not say which events are enabled.
     fn expand_coupled(&self, block: &Block<'_>, output: &mut Output) {
         let space = &self.engine.space;
-        for state in self.open_states(block) {
+        for (state, _) in self.open_states(block) {
             let ids = self.storage.components(state);
             let hash = space.hash_of(ids);
             space.for_each_step(ids, |node, event, _| {
@@ -221,7 +220,7 @@ impl Expander<'_> {
             let mut states = Vec::from_iter(waiting.iter().map(|waiting| waiting.state));
             states.sort_unstable();
             states.dedup();
-            self.expand_queues(states.into_iter(), output);
+            self.expand_queues(states.into_iter().map(|state| (state, Moved::START.node)), output);
             assert!(output.waiting.is_empty() && output.observing.is_empty(), "all steps were worked out");
             return;
         }

@@ -24,8 +24,9 @@ struct Move {
 }
 
 impl Expander<'_> {
-    /// Expands some states of a system that has [only queues](crate::storage::space::Space::has_only_queues).
-    pub(super) fn expand_queues(&self, states: impl Iterator<Item = StateIndex>, output: &mut Output) {
+    /// Expands some states of a system that has [only queues](crate::storage::space::Space::has_only_queues). Each comes with the node
+    /// that has moved last.
+    pub(super) fn expand_queues(&self, states: impl Iterator<Item = (StateIndex, u8)>, output: &mut Output) {
         let space = &self.engine.space;
         let settings = self.engine.settings;
         let is_plain =
@@ -35,17 +36,20 @@ impl Expander<'_> {
         let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         let has_idle_steps = space.has_choices() || actions.any(Action::is_optional);
 
+        let commutes = self.engine.commutation && self.persistent_sets.is_none();
+
         let mut enabled = Vec::new();
         let mut moves = Vec::new();
         let mut chooser = Chooser::default();
-        for state in states {
+        for (state, last_moved) in states {
             let ids = self.storage.components(state);
             let source = Source { state, ids, hash: space.hash_of(ids) };
-            space.list_enabled(ids, &mut enabled);
+            let skipped = space.list_enabled(ids, if commutes { last_moved.into() } else { 0 }, &mut enabled);
             let is_complete = self.look_up_all(source, &enabled, &mut moves, output);
 
             let may_be_idle = |it: &Move| has_idle_steps && !it.event.is_from_other();
-            if settings.stuck.is_some() && moves.iter().all(may_be_idle) {
+            let stutters = |event| matches!(space.look_up(ids, event), Lookup::Stutters);
+            if settings.stuck.is_some() && moves.iter().all(may_be_idle) && skipped.is_none_or(stutters) {
                 output.still.push(state);
             }
 
@@ -149,7 +153,7 @@ impl Expander<'_> {
             let state = state_index(shard, record);
             let ids = self.storage.components(state);
             let source = Source { state, ids, hash: space.hash_of(ids) };
-            space.list_enabled(ids, &mut enabled);
+            space.list_enabled(ids, 0, &mut enabled);
             assert!(self.look_up_all(source, &enabled, &mut moves, &mut output), "the state was expanded");
 
             if !self.keep_persistent(source, sets, &mut chooser, &mut moves, &mut output.after) {
