@@ -3,6 +3,7 @@
 
 use tracefile::numbers::grouped;
 
+use super::capacities::WithinCapacity;
 use super::obligation::Conclusion;
 use super::omission::Omission;
 use super::refusal::Feature;
@@ -17,13 +18,15 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
     else {
         return Vec::new();
     };
-    if query.strategy.samples() {
-        return Vec::new();
-    }
+    let is_of_one_system = query.strategy == Strategy::Auto && report.details.systems == 1;
     let spills = budget == Budget::Memory
         && query.disk.is_none()
         && !report.is_reduced()
-        && query.accepts(|query| query.disk = Some(Disk::new("")));
+        && !is_endless(report)
+        && query.accepts(|query| (query.strategy, query.disk) = (Strategy::Bfs, Some(Disk::new(""))));
+    if query.strategy.samples() {
+        return Vec::from_iter((spills && is_of_one_system).then_some(Feature::Checkpoint));
+    }
     let reduces = report.details.remarks.would_reduce && query.accepts(|query| query.reduce = true);
     // Walks take the place of the options of a breadth-first search, and of no property.
     let walks = query.liveness.is_empty()
@@ -37,6 +40,11 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
         (walks, Feature::Strategy(Strategy::Guided)),
     ];
     all.into_iter().filter_map(|(helps, feature)| helps.then_some(feature)).collect()
+}
+
+/// Returns whether no limit would let a search end.
+fn is_endless(report: &Report) -> bool {
+    report.details.remarks.pile.as_ref().is_some_and(|pile| pile.is_endless)
 }
 
 /// Says how to correct a mistake in the model, unless its warning does.
@@ -158,7 +166,7 @@ impl Query {
             format!("to {purpose}, use `{call}`")
         };
 
-        // A limit of the user's own keeps `auto` from continuing, and with it the walks that find deep bugs.
+        // The walks of `auto` find deep bugs.
         let allows_auto =
             self.strategy == Strategy::Bfs && self.accepts(|query| query.strategy = Strategy::Auto);
         let auto = (allows_auto && budget != Budget::Depth).then_some(Suggested::Auto);
@@ -175,15 +183,31 @@ impl Query {
         }
         // Where a plain search could be reduced, `auto` may cope with the retries.
         let remarks = &report.details.remarks;
-        if let Some(pile) = &remarks.pile
-            && (auto.is_none() || !remarks.would_weaken || self.may_continue_with_auto())
-            && self.disk.is_none()
-        {
-            steps
-                .push(suggest("get a proof for bounded queues", &[Some(Suggested::Capacity(pile.capacity))]));
-        }
-        if let Some(limit) = self.raised(budget) {
-            steps.push(suggest("search further", &[auto, Some(limit)]));
+        let may_cope = auto.is_some() && remarks.would_weaken;
+        let capacity = match (&report.details.within_capacity, &remarks.pile) {
+            (Some(WithinCapacity::Passes(messages)), _) => {
+                Some(("accept that bound", usize::from(*messages)))
+            }
+            (Some(WithinCapacity::Open(messages, _)), _) => {
+                Some(("try longer queues", usize::from(*messages) + 1))
+            }
+            (None, Some(pile)) if !may_cope && self.disk.is_none() => {
+                Some(("get a proof for bounded queues", pile.capacity))
+            }
+            _ => None,
+        };
+        steps.extend(
+            capacity.map(|(purpose, messages)| suggest(purpose, &[Some(Suggested::Capacity(messages))])),
+        );
+
+        match self.raised(budget) {
+            _ if is_endless(report) && may_cope => {
+                steps.push(suggest("try a proof for queues of any length", &[auto]))
+            }
+            Some(limit) if !is_endless(report) || budget == Budget::Depth => {
+                steps.push(suggest("search further", &[auto, Some(limit)]));
+            }
+            _ => {}
         }
         if allows_auto && budget == Budget::Depth {
             steps.push(
@@ -199,7 +223,8 @@ impl Query {
         }
 
         // A search that stops early says next to nothing about whole runs.
-        if !self.liveness.is_empty() {
+        let has_proof = matches!(report.details.within_capacity, Some(WithinCapacity::Passes(_)));
+        if !self.liveness.is_empty() || has_proof {
             return steps;
         }
 
@@ -213,10 +238,7 @@ impl Query {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));
             steps.push(suggest(pass, &[auto, Some(fitting), Some(Suggested::AcceptBound)]));
         } else if !self.accept_bound {
-            steps.push(suggest(
-                pass,
-                &[auto.filter(|_| !self.may_continue_with_auto()), Some(Suggested::AcceptBound)],
-            ));
+            steps.push(suggest(pass, &[auto, Some(Suggested::AcceptBound)]));
         }
         steps
     }

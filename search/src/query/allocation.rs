@@ -47,6 +47,11 @@ impl Turn {
         Self { system, strategy: Strategy::Guided, states: FIRST_STEPS.min(left), round: 0 }
     }
 
+    /// Returns the turns that ask for systems before the drawing ends, if none of those exists.
+    pub fn of_first_systems() -> impl Iterator<Item = Self> {
+        (0..SKIPS_MAX).map(|system| Self::first(system, FIRST_STEPS))
+    }
+
     /// Gives a query the strategy and the budget of this turn, and advances its seed. Symmetry stays only where it applies.
     pub fn apply(&self, query: &mut Query) {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
@@ -81,6 +86,11 @@ impl Allocation {
             drawn: 0,
             skips: 0,
         }
+    }
+
+    /// Returns a schedule without systems.
+    pub(super) fn empty() -> Self {
+        Self { skips: SKIPS_MAX, ..Self::new(0) }
     }
 
     /// Returns the next search, unless the budget is spent or every system is exhausted. Answer it with [`record`](Self::record)

@@ -14,10 +14,14 @@ use super::vacuity::{self, Usage};
 use super::witness::Witness;
 use engine::counterexample::replay::replay;
 use engine::model::state::State;
+use engine::results::missed::Missed;
 use engine::results::{Budget, Results, Verdict};
 use engine::settings::Settings;
 use engine::strategy::exhaustive::Reduction;
 use engine::strategy::work::Pause;
+
+/// The states among which the nearest to a goal is chosen, after a reduced search has missed that.
+const EXPLAINING_STATES: u64 = 200_000;
 
 impl Query {
     /// Returns the goals for which the search for violations looks among its states.
@@ -172,7 +176,10 @@ impl Run<'_> {
                     let status = self.query.status_of_miss(goal, found.is_cut_by_capacity);
                     self.report.ledger.settle(key, Entry { omissions, ..status.into() });
                 }
-                // Only a breadth-first search knows the nearest state.
+                // Only a plain breadth-first search knows the nearest state.
+                if found.is_reduced && self.query.turn.is_some() && !is_lazy {
+                    found.results.missed = self.explain_plainly(goal)?.or(found.results.missed);
+                }
                 let is_worse =
                     is_lazy || self.query.strategy.samples() && self.report.misses.contains_key(&key.number);
                 self.report
@@ -215,6 +222,15 @@ impl Run<'_> {
             Witness { least_depth: is_least.then_some(found.results.stats.depth), usage: found.usage };
         self.settle_reached(key, &name, witness, omission, is_new);
         Ok(())
+    }
+
+    /// Explains a missed goal by the first states of a search without reductions.
+    fn explain_plainly(&mut self, goal: &Predicate) -> Result<Option<Missed>, QueryError> {
+        let query = Query { reduce: false, turn: None, ..self.query.clone() };
+        let settings = self.settings.clone().max_states(EXPLAINING_STATES);
+        let mut run =
+            Run { query: &query, start: self.start, settings: settings.clone(), report: self.report };
+        Ok(run.search_goal(goal, settings, false, "", &mut |_| true)?.results.missed)
     }
 
     fn settle_reached(

@@ -172,6 +172,15 @@ impl Ledger {
         self.accounts.get_mut(&key).expect("it was opened").entries.push(entry.into());
     }
 
+    /// Forgets the searches for deadlocks that have reached a limit, so that another follows.
+    pub(super) fn reopen_deadlock(&mut self) {
+        for is_lazy in [false, true] {
+            if let Some(account) = self.accounts.get_mut(&Key::new(Kind::Deadlock, 0, is_lazy)) {
+                account.entries.retain(|entry| !matches!(entry.status, Status::UpToStates { .. }));
+            }
+        }
+    }
+
     pub(super) fn note_action(&mut self, action: String, has_happened: bool) {
         *self.actions.entry(action).or_default() |= has_happened;
     }
@@ -279,7 +288,11 @@ impl Ledger {
                     Status::UpToDepth { depth } => Some(Omission::Depth(*depth)),
                     _ => None,
                 };
-                all.extend((key.is_lazy && limit.is_some()).then_some(Omission::IdleClients));
+                // Walks may stand for a breadth-first search that has reached its limit.
+                let is_cut = |entry: &Entry| matches!(entry.status, Status::UpToStates { .. });
+                let is_limited =
+                    limit.is_some() || *status == Status::Sampled && account.entries.iter().any(is_cut);
+                all.extend((key.is_lazy && is_limited).then_some(Omission::IdleClients));
                 all.extend(limit.or((*status == Status::Sampled).then_some(Omission::Sampled)));
                 for omission in omissions {
                     match omission {

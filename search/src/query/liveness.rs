@@ -25,8 +25,9 @@ impl Query {
             report.results.verdict.is_without_finding()
                 && report.earlier.iter().all(|failure| matches!(failure.verdict, Verdict::Violated { .. }))
         };
-        let is_short_walk = self.turn.is_some() && self.strategy.samples();
-        if is_short_walk || !can_continue(report) {
+        // After the turns of `auto`, one graph of its own system answers all questions.
+        let is_postponed = self.turn.as_ref().is_some_and(|turn| turn.is_own || self.strategy.samples());
+        if is_postponed || !can_continue(report) {
             return;
         }
 
@@ -200,12 +201,13 @@ impl Run<'_> {
             is_limited |= self.settle_finding(finding, &searched, &scope);
         }
 
-        let Searched { results, answers: Answers { mut notes, pile, .. }, .. } = searched;
+        let Searched { results, answers: Answers { mut notes, pile, has_stopped_early, .. }, .. } = searched;
         let states = counted(results.stats.states, "state");
         if is_limited {
             let clients = if is_lazy { "with lazy clients, " } else { "" };
             notes.push(format!("{clients}the liveness check is inconclusive after {states}"));
             self.show_if_worse(results);
+            self.report.details.has_stopped_early |= has_stopped_early;
             let remarks = &mut self.report.details.remarks;
             remarks.pile = remarks.pile.take().or(pile);
         } else if let Some(lost) = self.query.losses.filter(|_| scope == Status::Exhausted && !is_lazy) {

@@ -7,6 +7,7 @@ pub(crate) mod advice;
 pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
+pub(crate) mod capacities;
 mod covered;
 mod established;
 pub(crate) mod faults;
@@ -60,8 +61,8 @@ pub enum Strategy {
     Random,
     /// Guided walks, which look for bugs deep in a large system, and check progress after healing; see `docs/guided-search.md`.
     Guided,
-    /// Guided walks in turns with a breadth-first search, which is reduced once that pays. [`Query::run_drawn`] spreads them over many
-    /// systems.
+    /// A breadth-first search in turns with guided walks, with the reductions that pay. It is the default of `Check` and of the command.
+    /// [`Query::run_drawn`] spreads it over many systems.
     Auto,
 }
 
@@ -167,9 +168,6 @@ pub struct Query {
     pub no_weaker_links: bool,
     /// Called on the caller's thread whenever a search on weaker links is about to begin.
     pub on_weaker_links: Option<fn()>,
-    /// Whether [`Strategy::Auto`] continues after a plain breadth-first search without a limit of the user's, if that is undecided. Set it
-    /// if the user has not chosen the strategy.
-    pub falls_back: bool,
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.
     pub reachable: Vec<Predicate>,
@@ -288,9 +286,12 @@ impl Query {
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.
     fn is_unlimited(&self) -> bool {
         let Settings { max_depth, max_states, max_time, max_memory, .. } = &self.settings;
-        let ends_bfs =
-            max_depth.is_some() || self.disk.is_some() || (max_memory.is_some() && !self.accept_bound);
-        let ends_strategy = if self.strategy.samples() { self.probes.is_some() } else { ends_bfs };
+        let fills_memory = max_memory.is_some() && !self.accept_bound;
+        let ends_strategy = match self.strategy {
+            Strategy::Bfs => fills_memory || max_depth.is_some() || self.disk.is_some(),
+            Strategy::Auto => fills_memory,
+            Strategy::Random | Strategy::Guided => self.probes.is_some(),
+        };
         max_states.is_none() && max_time.is_none() && !ends_strategy
     }
 }

@@ -8,6 +8,7 @@ use tracefile::file::{Finding, Origin, VerdictKind};
 use tracefile::numbers::counted;
 
 use super::allocation::Turn;
+use super::capacities::WithinCapacity;
 use super::covered::Covered;
 use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
@@ -83,20 +84,18 @@ pub struct Details {
     pub recovered: Option<State>,
     /// For each finding of [`Query::run_drawn`], the turn that made it; `None`, or no entry, in the query's own system.
     pub found_in: Vec<Option<Turn>>,
-    /// Whether the report is that of `auto`, which [has continued](Query::falls_back) a plain search.
-    pub has_fallen_back: bool,
-    /// Whether `auto` has continued this plain search, and has decided nothing more.
-    pub has_tried_auto: bool,
+    /// The result of the searches with a capacity, if long queues have left the query undecided.
+    pub within_capacity: Option<WithinCapacity>,
     /// The number of systems that `auto` has searched; 0 for another strategy.
     pub systems: u64,
     /// The nodes among which it has tried [a crash that the query does not state](Query::implied_crash).
     pub implied_crash: Vec<Address>,
+    /// Whether the search for liveness has given up on endless queues before its limit.
+    pub(super) has_stopped_early: bool,
     pub(super) remarks: Remarks,
     pub(super) dropped: Option<Dropped>,
     /// The warning about an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,
-    /// The coverage of the query's own system by the walks and the breadth-first search of `auto`, in words.
-    pub(super) parts: Vec<String>,
     /// The searches for violations: at the clients' own pace, and perhaps with lazy ones.
     pub(super) paces: Vec<Covered>,
     /// For each of the first goals, a state of that search which satisfies it.
@@ -223,8 +222,8 @@ impl Report {
 
     /// Returns whether a healing property was sampled, and the query does not accept that.
     fn needs_accepted_sample(&self, query: &Query) -> bool {
-        // A plain search of a lab does not ask for the course's healing property, whichever strategy finishes it.
-        let is_asked = !(query.has_shared_properties && self.details.has_fallen_back);
+        // The search of one system of a lab does not ask for the course's healing property.
+        let is_asked = !query.has_shared_properties || self.details.systems != 1;
         let is_sampled =
             self.obligations.iter().any(|it| it.kind == Kind::Healing && it.status == Status::Sampled);
         query.is_rigorous && is_asked && is_sampled && !query.accept_bound

@@ -1,7 +1,6 @@
 //! Runs a query: the search for violations, then a search for each goal, then the liveness checks. Each settles the obligations that it
 //! has checked.
 
-use super::auto::Unsearched;
 use super::refusal::QueryError;
 use super::report::Report;
 use super::start::Start;
@@ -35,7 +34,7 @@ impl Query {
         self.validate()?;
         let _memory = Scope::enter();
         if self.strategy == Strategy::Auto {
-            return self.run_auto(Some(start), &mut |_, _| Err(Unsearched::Absent), None);
+            return self.run_auto(Some(start), None);
         }
 
         let mut settings = self.settings.clone();
@@ -61,7 +60,7 @@ impl Query {
         }
 
         self.check_liveness(start, &mut report);
-        self.continue_with_auto(start, report.concluded(self))
+        self.try_capacities(start, report.concluded(self))
     }
 
     pub(super) fn calls(&self) -> u64 {

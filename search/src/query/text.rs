@@ -6,6 +6,7 @@ use framework::testing::Links;
 use tracefile::numbers::{counted, grouped};
 use tracefile::one_line;
 
+use super::capacities::WithinCapacity;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::report::Report;
@@ -122,6 +123,12 @@ impl Report {
             lines.push(format!("links: {}", self.links()));
         }
         lines.extend(self.established());
+        lines.extend(self.details.within_capacity.as_ref().map(|within| match within {
+            WithinCapacity::Passes(messages) => format!("passes with a capacity of {messages}"),
+            WithinCapacity::Open(messages, reason) => {
+                one_line(&format!("open with a capacity of {messages}: {reason}"))
+            }
+        }));
         lines.extend(self.warning_lines());
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
         lines.extend(self.finish_lines());

@@ -13,7 +13,7 @@ use super::omission::Omission;
 use super::report::Report;
 use super::witness::Witness;
 use engine::model::state::State;
-use engine::results::{Coverage, Results, Stats, Verdict};
+use engine::results::{Budget, Coverage, Results, Stats, Verdict};
 use engine::strategy::exhaustive::{Reduction, Remarks};
 use engine::strategy::guided::Reach;
 
@@ -47,7 +47,9 @@ struct Searched {
     walked: (u64, u32),
     /// The coverage of its last breadth-first search, at each pace of the clients.
     visited: Vec<Covered>,
-    /// The reduction of that search.
+    /// The results of that search.
+    results: Option<Results>,
+    /// Its reduction.
     reduction: Option<Reduction>,
     /// The facts about it.
     remarks: Remarks,
@@ -73,6 +75,7 @@ impl Totals {
             }
         } else {
             searched.visited.clone_from(&details.paces);
+            searched.results = Some(results.clone());
             searched.reduction.clone_from(&details.reduction);
             // Only the exhaustive search says what is off, and a shallow one may follow it.
             let mut unreduced = std::mem::take(&mut searched.remarks.unreduced);
@@ -129,6 +132,11 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.has_persistent_sets))
     }
 
+    /// Returns whether the last breadth-first search of a system has turned to symmetry by itself.
+    pub(super) fn has_added_symmetry(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| it.remarks.has_added_symmetry)
+    }
+
     pub(super) fn witnesses(&self, system: usize) -> Vec<Option<Witness>> {
         self.systems.get(&system).map(|it| it.witnesses.clone()).unwrap_or_default()
     }
@@ -144,11 +152,13 @@ impl Totals {
     }
 
     /// Returns whether walks can still find a failure in a system. In an exhausted one they check healing, and may not have seen all of
-    /// it: they still reach new abstract states, or it took a reduction to exhaust it.
+    /// it: they have not begun, they still reach new abstract states, or it took a reduction to exhaust it.
     pub(super) fn needs_walks(&self, system: usize) -> bool {
         let is_reduced = self.is_reduced(system) || self.has_persistent_sets(system);
         let is_open = |reach: &Reach| reach.healed.is_some() && (reach.growing || is_reduced);
-        self.systems.get(&system).is_none_or(|it| !it.is_complete || is_open(&it.longest.1))
+        self.systems
+            .get(&system)
+            .is_none_or(|it| !it.is_complete || it.walked.0 == 0 || is_open(&it.longest.1))
     }
 
     /// Returns the warning about an option for crashes, if no system had any.
@@ -157,11 +167,22 @@ impl Totals {
     }
 
     /// Returns a report without obligations. `limit` is the verdict if a limit ended the searches.
-    pub(super) fn report(&self, limit: Option<Verdict>, elapsed: Duration) -> Report {
+    pub(super) fn report(&self, limit: Option<Verdict>, elapsed: Duration, accept_bound: bool) -> Report {
         let systems = self.systems.len() as u64;
         let complete = self.systems.values().filter(|searched| searched.is_complete).count() as u64;
-        let mut results = match &self.complete {
-            Some(results) if limit.is_none() && complete == systems => results.clone(),
+        let own = self.systems.get(&OWN);
+        let only_search = own.filter(|_| systems == 1).and_then(|own| own.results.as_ref());
+        let mut results = match (&self.complete, only_search) {
+            (Some(results), _) if limit.is_none() && complete == systems => results.clone(),
+            // The numbers of one system are those of its exhaustive search. More states would not help if that has filled the memory.
+            (_, Some(results)) if let Some(limit) = &limit => {
+                let is_full = results.verdict == Verdict::BudgetSpent(Budget::Memory);
+                let stays = is_full && !accept_bound && *limit == Verdict::BudgetSpent(Budget::States);
+                Results {
+                    verdict: if stays { results.verdict.clone() } else { limit.clone() },
+                    ..results.clone()
+                }
+            }
             _ => {
                 let verdict =
                     limit.unwrap_or(Verdict::Refused { reason: "a system could not be built".to_owned() });
@@ -173,7 +194,8 @@ impl Totals {
         results.stats.elapsed = elapsed;
         let mut report = Report::of(results);
         let longest = || self.systems.values().map(|searched| (searched, &searched.longest.1));
-        report.details.reach = Some(Reach {
+        let has_walked = self.systems.values().any(|searched| searched.walked.0 > 0);
+        report.details.reach = has_walked.then(|| Reach {
             abstract_states: longest().map(|(_, reach)| reach.abstract_states).sum(),
             growing: longest().any(|(searched, reach)| reach.growing && !searched.is_complete),
             healed: self.healed,
@@ -185,18 +207,25 @@ impl Totals {
         let steps = counted(self.steps, "step");
         let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);
         let within = if is_cut { " up to the depth limit" } else { "" };
-        report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
-        let own = self.systems.get(&OWN);
+        if only_search.is_none() {
+            report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
+        }
         if let Some(Searched { walked: (steps, depth), visited, reduction, remarks, .. }) =
             own.filter(|_| self.systems.len() == 1)
         {
-            let walks = format!("guided walks took {}, and reached depth {depth}", counted(*steps, "step"));
-            report.details.parts = [walks].into_iter().chain(visited.iter().map(Covered::text)).collect();
+            if has_walked {
+                report.notes.push(format!(
+                    "guided walks took {}, and reached depth {depth}",
+                    counted(*steps, "step")
+                ));
+            }
+            if has_walked || visited.iter().any(|pace| pace.is_reduced || pace.has_persistent_sets) {
+                report.notes.extend(visited.iter().map(Covered::text));
+            }
             report.details.reduction.clone_from(reduction);
             report.details.paces.clone_from(visited);
             report.details.remarks.pile.clone_from(&remarks.pile);
             report.details.remarks.unreduced.clone_from(&remarks.unreduced);
-            report.notes.extend_from_slice(&report.details.parts);
         }
         report.notes.extend(own.iter().flat_map(|own| own.notes.iter().cloned()));
         if let Some(first) = self.skipped.first() {

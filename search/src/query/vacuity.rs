@@ -72,7 +72,7 @@ pub(super) fn mismatches(query: &Query, start: &State) -> Vec<(String, String)> 
     let mut all = Vec::new();
     let mut add =
         |name: &str, found: Vec<String>| all.extend(found.into_iter().map(|it| (name.to_owned(), it)));
-    for predicate in query.settings.invariants.iter().chain(query.goals()) {
+    for predicate in query.settings.invariants.iter().chain(query.goals()).chain(query.sought()) {
         add(predicate.name(), of_predicate(predicate));
     }
     for end in query.settings.stuck.iter().flatten() {

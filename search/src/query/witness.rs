@@ -18,7 +18,7 @@ pub(super) struct Witness {
 pub(super) fn witnesses(goals: &[Predicate], remarks: &Remarks, start: &State) -> Vec<Option<Witness>> {
     let witness = |(goal, depth): (&Predicate, &Option<u32>)| {
         depth.map(|depth| Witness {
-            least_depth: (!remarks.has_persistent_sets).then_some(depth),
+            least_depth: (!remarks.has_persistent_sets && !remarks.has_added_symmetry).then_some(depth),
             usage: vacuity::of_predicate(goal, start),
         })
     };

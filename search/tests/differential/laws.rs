@@ -71,7 +71,7 @@ struct Question {
     symmetry: bool,
     keep_going: bool,
     /// Whether the strategy is left to `Check`.
-    falls_back: bool,
+    is_default: bool,
     /// The place of the system among harmless drawn ones, if it is not the query's own.
     drawn: Option<usize>,
     max_states: Option<u64>,
@@ -116,7 +116,7 @@ impl Question {
             reduce: false,
             symmetry: false,
             keep_going: false,
-            falls_back: false,
+            is_default: false,
             drawn: None,
             max_states: is_healing.then_some(STEPS),
             max_depth: None,
@@ -169,7 +169,6 @@ impl Question {
         settings.explain_missed = false;
         settings.symmetry = self.symmetry;
         query.keep_going = self.keep_going;
-        query.falls_back = self.falls_back;
         let is_of_runs = !matches!(self.property, Property::Invariant | Property::Healing);
         query.losses = case.setup.losses.filter(|_| is_of_runs).map(u16::from);
         (query.strategy, query.reduce, query.accept_bound) = (self.strategy, self.reduce, self.accept_bound);
@@ -181,7 +180,7 @@ impl Question {
         let (query, mut system) = (self.query(case), case.setup.system(false));
         system.set_pace(self.pace);
         if self.is_check {
-            return ask_check(&query, system);
+            return ask_check(&query, system, self.is_default);
         }
         query.validate().ok()?;
         let report = match self.drawn {
@@ -322,7 +321,7 @@ impl Question {
 }
 
 /// Asks through `Check`, where goals must also be reached, and leads-to and "eventually always" are properties of the model.
-fn ask_check(query: &Query, system: System) -> Option<Answer> {
+fn ask_check(query: &Query, system: System, is_default: bool) -> Option<Answer> {
     let mut model = Model::from(system).guidance(query.guidance.clone());
     model = query.assumptions.iter().cloned().fold(model, Model::assume);
     let (mut asked, mut checks) = (query.clone(), Vec::<fn(Check) -> Check>::new());
@@ -345,7 +344,7 @@ fn ask_check(query: &Query, system: System) -> Option<Answer> {
     }
     let check = Check::new(query.reachable.iter().cloned().fold(model, Model::goal));
     let mut check = checks.into_iter().fold(check, |check, add| add(check));
-    if !query.falls_back {
+    if !is_default {
         check = check.strategy(query.strategy, query.seed);
     }
     if query.keep_going {
@@ -377,7 +376,7 @@ fn codes(case: &Case, pace: Pace) -> (u128, Results) {
 
 /// Checks that an option which does not bound the search never makes a failing `Check` pass.
 fn check_options(case: &Case, failing: &Question, dice: &mut Dice, tally: &mut Tally) {
-    let mut other = Question { is_check: true, falls_back: true, ..failing.clone() };
+    let mut other = Question { is_check: true, is_default: true, ..failing.clone() };
     if other.pace == Pace::Lazy {
         other.pace = Pace::AdaptiveThenLazy;
     }
@@ -386,7 +385,7 @@ fn check_options(case: &Case, failing: &Question, dice: &mut Dice, tally: &mut T
     match option {
         "auto" => {
             other.strategy = Strategy::Auto;
-            other.falls_back = false;
+            other.is_default = false;
         }
         "reduce" => other.reduce = true,
         "symmetry" => other.symmetry = true,

@@ -200,6 +200,7 @@ fn every_search_agrees_with_the_enumerator() {
         is_sample,
         &["reduction saves states with a history", "reduction saves states with a budget"],
     );
+    tally.require(is_sample, &["default: Passed", "default: Failed"]);
     for strategy in ["random", "guided", "auto"] {
         let [found, missed] = ["found", "missed"].map(|word| tally.of(&format!("{strategy}: {word}")));
         assert!(found >= 19 * missed, "{strategy} finds too little");

@@ -152,6 +152,9 @@ pub(super) fn compare(case: &Case, questions: &[Question], dice: &mut Dice, tall
         };
         comparison.compare(search, dice.once_in(16).then_some(way).as_slice(), dice, tally);
     }
+    if case.starts.len() == 1 {
+        comparisons.iter().for_each(|comparison| comparison.compare_default(dice, tally));
+    }
     // Few systems have these and can be reduced, so each of them is.
     if case.has(History) || case.setup.actions.iter().any(|action| action.budget.is_some()) {
         comparisons[0].compare(Search::Reduced { symmetry: false }, &[], &mut Dice::new(0), tally);
@@ -252,6 +255,25 @@ impl<'a> Comparison<'a> {
             }
             tally.count(format!("way: {}", name(way)));
         }
+    }
+
+    /// Checks that `auto` without a limit decides what the plain search does, with a trace that is no longer.
+    fn compare_default(&self, dice: &mut Dice, tally: &mut Tally) {
+        let _doing = Doing(&|| format!("the default search of {:?}", self.question));
+        let mut query = self.query(Search::Plain, dice);
+        query.settings.minimize = false;
+        let plain = query.run(&&self.starts[..]).unwrap();
+
+        query.strategy = Strategy::Auto;
+        let auto = query.run(&&self.starts[..]).unwrap();
+        assert_eq!(auto.conclusion, plain.conclusion, "{auto}");
+
+        let length = |report: &Report| report.results.trace.as_ref().map(|trace| trace.events.len());
+        assert!(length(&auto) <= length(&plain), "{auto}");
+        if auto.results.trace.is_some() && !is_of_liveness(&auto.results) {
+            self.check_trace(&query, &auto.results, tally);
+        }
+        tally.count(format!("default: {:?}", auto.conclusion));
     }
 
     fn query(&self, search: Search, dice: &mut Dice) -> Query {

@@ -376,13 +376,13 @@ mod tests {
                 "\nwarning: the search ran without the reduction: a depth limit counts every event\n"
             )
         );
-        let (_, out, _) = run("search --clients 2 --crashes 1 --max-states 15");
+        let (_, out, _) = run("search --clients 2 --crashes 1 --strategy bfs --max-states 15");
         assert!(
             out.contains("use `--reduce`") && out.contains("use `--strategy auto --max-states 150`"),
             "{out}"
         );
         // No two of these states differ only in their messages.
-        assert!(!run("search --max-states 2").1.contains("`--reduce`"));
+        assert!(!run("search --strategy bfs --max-states 2").1.contains("`--reduce`"));
         for line in ["search --strategy random", "doctor"] {
             let (code, _, err) = run(&format!("{line} --reduce"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--reduce`"), "{err}");

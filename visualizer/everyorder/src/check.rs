@@ -24,7 +24,7 @@ type Build = Rc<dyn Fn(&Host) -> Model>;
 /// A search that passes if it visits every state, finds no failure, and reaches each goal of the model, and if every property has had
 /// something to decide.
 ///
-/// It is breadth-first by default. Without a limit, it stops after 3 million states, and then tries [`auto`](Self::auto) for about as long. It runs in the test's process,
+/// By default, an exhaustive search with reductions takes turns with guided walks. Without a limit, it stops after 3 million states. It runs in the test's process,
 /// so a handler that aborts or overflows its stack ends the test binary; the command `search` reports those with a trace.
 ///
 /// # Example
@@ -119,7 +119,7 @@ impl Check {
 
     /// A check of a [`Protocol`](crate::Protocol). Its traces can also be replayed by the protocol's program.
     ///
-    /// With [`Strategy::Auto`], it also searches the systems that [`Lab::vary`] draws from the seed of the options. Options that are
+    /// After [`auto`](Self::auto), it also searches the systems that [`Lab::vary`] draws from the seed of the options. Options that are
     /// given here or through a method stay fixed.
     ///
     /// # Panics
@@ -194,7 +194,7 @@ impl Check {
         self
     }
 
-    /// Limits the number of events in an execution.
+    /// Limits the number of events in an execution. Unless a strategy is chosen, the search is then a plain breadth-first one.
     pub fn max_depth(self, depth: u32) -> Self {
         self.with(SearchOption::MaxDepth(depth))
     }
@@ -209,8 +209,7 @@ impl Check {
         self.with(SearchOption::MaxTime(time))
     }
 
-    /// Lets the check pass at its limit of depth, states or time. It must still reach each goal. Without a limit of your own,
-    /// it still tries [`auto`](Self::auto) first.
+    /// Lets the check pass at its limit of depth, states or time. It must still reach each goal.
     pub fn accept_bound(self) -> Self {
         self.with(SearchOption::AcceptBound)
     }
@@ -301,19 +300,19 @@ impl Check {
         self.with(SearchOption::Reduce)
     }
 
-    /// Visits only one of the states that differ by a permutation of servers. If the servers turn out to differ, the report says how.
+    /// Visits only one of the states that differ by a permutation of servers, even where the default search expects no gain. If the servers
+    /// turn out to differ, the report says how.
     pub fn symmetry(self) -> Self {
         self.with(SearchOption::Symmetry)
     }
 
-    /// Takes turns between guided walks and an exhaustive search with reductions. It is the usual choice, since it finds deep bugs and
-    /// gets furthest with proofs.
+    /// Names the default strategy. A check [of a protocol](Self::of) then also searches the systems that it generates.
     pub fn auto(self) -> Self {
         let seed = self.job.query.seed;
         self.strategy(Strategy::Auto, seed)
     }
 
-    /// Keeps [`auto`](Self::auto), which also continues a default check, to the model's own links. Otherwise it also tries the proof on
+    /// Keeps the default search to the model's own links. Otherwise it also tries the proof on
     /// links that lose, duplicate or reorder messages. Use it if your code would abort or fill the memory there.
     pub fn no_weaker_links(self) -> Self {
         self.with(SearchOption::NoWeakerLinks)
@@ -329,7 +328,7 @@ impl Check {
         self.strategy(Strategy::Guided, seed)
     }
 
-    /// Writes checkpoints to a folder and spills states to it. Resumes the search that the folder has at the time of this call.
+    /// Searches breadth first, writes checkpoints to a folder and spills states to it. Resumes the search that the folder has at the time of this call.
     pub fn checkpoint(self, folder: impl Into<PathBuf>) -> Self {
         let Disk { folder, resume, .. } = Disk::new(folder).or_resume();
         let check = self.with(SearchOption::Checkpoint(folder));

@@ -1,6 +1,6 @@
 //! A search as a user asks for it, on the command line or with `everyorder::Check`.
 //!
-//! Both front ends make a [`Job`] of a system, [`set`](Job::set) each [option](SearchOption) on it, and [`run`](Job::run) it. With `auto`,
+//! Both front ends make a [`Job`] of a system, [`set`](Job::set) each [option](SearchOption) on it, and [`run`](Job::run) it. If it names `auto`,
 //! each generated system gets a [copy of the job](Job::for_system), on which the options that the lab chose are set in the same way.
 //!
 //! [`replay`] records a finding as a trace, and answers a viewer's questions about it. [`process`] hands a command's answer to its supervisor.
@@ -20,7 +20,7 @@ mod switches;
 
 use framework::Address;
 use framework::testing::{Bound, Lab, LabOptions, Predicate};
-use search::{ImpliedCrash, Liveness, Query};
+use search::{ImpliedCrash, Liveness, Query, Strategy};
 use trace::file::{Options, Origin};
 
 pub use self::demo::Demo;
@@ -65,7 +65,7 @@ impl Job {
     pub fn new(setup: Setup) -> Self {
         let mut query = Query::of(&setup.scenario);
         query.guidance = setup.guidance.clone();
-        query.falls_back = true;
+        query.strategy = Strategy::Auto;
         query.is_rigorous = true;
 
         Self {
@@ -123,6 +123,12 @@ impl Job {
     pub fn complete_query(&self) -> Result<Query, String> {
         let mut query = self.query.clone();
         let nodes = self.nodes();
+
+        // No reduction applies within a depth limit, and the other two belong to one breadth-first search.
+        let needs_bfs = query.settings.max_depth.is_some() || query.reduce || query.disk.is_some();
+        if needs_bfs && !self.is_given("strategy") {
+            query.strategy = Strategy::Bfs;
+        }
 
         if let Some(crashing) = &self.crashing {
             for node in nodes.iter().chain(crashing) {

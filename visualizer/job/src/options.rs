@@ -28,8 +28,9 @@ pub const SEARCH: &str = "Search";
 const NETWORK: &str = "Network and timers";
 const CRASHES: &str = "Crashes";
 
-const STRATEGIES: &str = "`bfs`, the default, is an exhaustive, parallel breadth-first search. `random`, `dfs` or `random-dfs` is a random depth-first search, which takes random walks. `guided` takes walks that \
-    look for deep safety and liveness bugs. `auto` takes turns between guided walks and exhaustive searches of many systems";
+const STRATEGIES: &str = "`auto`, the default, takes turns between an exhaustive search with reductions and guided walks; naming it adds the \
+    systems that the lab generates. `bfs` is a plain, parallel breadth-first search. `random`, `dfs` or `random-dfs` is a random depth-first search, which \
+    takes random walks. `guided` takes walks that look for deep safety and liveness bugs";
 
 /// A fact about an option that a front end acts on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,15 +95,12 @@ macro_rules! options {
 }
 
 options! { |job|
-    /// `bfs` is exhaustive; `random` (or `dfs`) and the others find deep bugs
+    /// Force one kind of search, such as plain `bfs` or `dfs`
     "strategy" => Strategy(strategy: Strategy = one_of(Strategy::ALL, |it| PossibleValue::new(it.name()).aliases(it.aliases()))) {
         arg: valued(SEARCH, "NAME").long_help(STRATEGIES),
-        effect: {
-            job.query.strategy = strategy;
-            job.query.falls_back = false;
-        },
+        effect: job.query.strategy = strategy,
     }
-    /// Check states up to this many events from the start
+    /// Check all states up to this many events from the start, with `bfs`
     "max-depth" => MaxDepth(depth: u32 = amount::depth) {
         arg: valued(SEARCH, "N"),
         traits: [CanBeGenerated],

@@ -11,7 +11,7 @@ use super::{Job, NoScenario};
 /// and that costs a restart of the process.
 const DEATHS_MAX: usize = 2;
 
-/// The source of the systems that `auto` searches besides the job's own.
+/// The source of the systems that `auto` searches besides the job's own, if the user names that strategy.
 pub trait Generator {
     /// Returns the job for the system of a turn.
     ///
@@ -45,7 +45,7 @@ pub enum JobError {
 pub struct Answer {
     /// The report of its query.
     pub report: Report,
-    /// That query. Its strategy is `auto` if it has fallen back.
+    /// That query.
     pub query: Query,
     /// One for each failure of the report, or for the goal that has ended the search.
     pub findings: Vec<Finding>,
@@ -84,19 +84,17 @@ impl Job {
         generator: &dyn Generator,
         may_end_early: bool,
     ) -> Result<Answer, JobError> {
-        let mut query =
+        let query =
             self.complete_query().map_err(|problem| JobError::System(NoScenario::Refused(problem)))?;
 
         let mut finders = Vec::new();
         let mut report = match query.strategy {
-            Strategy::Auto => query.run_drawn(Some(start), &mut |turn, adapt| {
-                search_generated(generator, turn, adapt, &mut finders)
-            })?,
+            Strategy::Auto if self.is_given("strategy") && has_systems(generator) => query
+                .run_drawn(Some(start), &mut |turn, adapt| {
+                    search_generated(generator, turn, adapt, &mut finders)
+                })?,
             _ => query.run(start)?,
         };
-        if report.details.has_fallen_back {
-            query.strategy = Strategy::Auto;
-        }
         for finder in &mut finders {
             report.notes.push(generator.describe(&mut finder.job, &finder.query));
         }
@@ -127,6 +125,10 @@ impl Job {
         }
         Ok(Answer { report, query, findings, missed })
     }
+}
+
+fn has_systems(generator: &dyn Generator) -> bool {
+    Turn::of_first_systems().any(|turn| !matches!(generator.generate(turn), Err(Unsearched::Absent)))
 }
 
 /// Returns the searches of a report that have found a failure or a goal.

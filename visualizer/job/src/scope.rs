@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use framework::testing::Links;
-use search::{Budget, Conclusion, Obligation, ObligationKind as Kind, Omission, Report, Status, Verdict};
+use search::{
+    Budget, Conclusion, Obligation, ObligationKind as Kind, Omission, Report, Status, Verdict, WithinCapacity,
+};
 use trace::numbers::{counted, seconds};
 
 use super::Job;
@@ -34,6 +36,8 @@ enum Extent {
     AllWithoutPauses,
     Depth(u32),
     States(u64),
+    /// The first states, and a sample of the others.
+    StatesAndSample(u64),
     Sample,
     /// The search was canceled, or ran out of memory.
     Unknown,
@@ -57,6 +61,11 @@ impl<'a> Scope<'a> {
             (Some(Status::Exhausted), _) => Extent::AllWithoutPauses,
             (Some(Status::UpToDepth { depth, .. }), _) => Extent::Depth(*depth),
             (Some(Status::UpToStates { states, .. }), _) => Extent::States(*states),
+            (Some(Status::Sampled), _)
+                if report.details.systems == 1 && !report.results.stats.levels.is_empty() =>
+            {
+                Extent::StatesAndSample(report.results.stats.states)
+            }
             (Some(Status::Sampled), _) => Extent::Sample,
             _ => Extent::Unknown,
         };
@@ -86,6 +95,12 @@ impl<'a> Scope<'a> {
         }
 
         let finding = match self.extent {
+            _ if let Some(WithinCapacity::Passes(messages)) = self.report.details.within_capacity => {
+                let messages = counted(messages.into(), "message");
+                format!(
+                    "no violation in any execution with up to {messages} on a link, but queues can grow beyond that"
+                )
+            }
             Extent::All if !undecided.is_empty() => {
                 let lead = if undecided[0].starts_with("whether") { "it is not known " } else { "" };
                 format!("no invariant is violated, but {lead}{}", undecided[0])
@@ -109,6 +124,10 @@ impl<'a> Scope<'a> {
             Extent::States(states) => {
                 format!("no violation in the first {}{}", counted(states, "state"), self.complete_depth())
             }
+            Extent::StatesAndSample(states) => {
+                let (states, depth) = (counted(states, "state"), self.complete_depth());
+                format!("no violation in the first {states}{depth}, nor in a random sample of others")
+            }
             Extent::Sample => SAMPLED.to_owned(),
             Extent::Unknown if results.verdict == Verdict::BudgetSpent(Budget::Memory) => {
                 "no violation until the memory limit was reached".to_owned()
@@ -118,12 +137,10 @@ impl<'a> Scope<'a> {
         format!("{word}: {finding}")
     }
 
-    /// Returns how deep a breadth-first search got before its limit. A reduced one counts rounds instead.
+    /// Returns how deep a breadth-first search got before its limit.
     fn complete_depth(&self) -> String {
-        let Report { results, details, .. } = self.report;
-        let is_plain = !self.report.is_reduced() && details.systems <= 1 && !details.has_fallen_back;
-        match results.coverage.complete_depth {
-            Some(depth @ 1..) if is_plain => {
+        match self.report.results.coverage.complete_depth {
+            Some(depth @ 1..) => {
                 format!(", which cover all executions of up to {}", counted(depth.into(), "event"))
             }
             _ => String::new(),
@@ -190,6 +207,9 @@ impl<'a> Scope<'a> {
         }
         let in_verdict = usize::from(self.extent == Extent::All);
         lines.extend(undecided.iter().skip(in_verdict).map(|reason| format!("inconclusive: {reason}")));
+        if let Some(WithinCapacity::Open(messages, reason)) = &details.within_capacity {
+            lines.push(format!("inconclusive with a capacity of {messages}, too: {reason}"));
+        }
         if !results.coverage.symmetry.is_empty() {
             lines.push(format!("symmetry: {}", results.coverage.symmetry));
         }

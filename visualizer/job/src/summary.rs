@@ -58,12 +58,6 @@ impl Job {
             summary.verdict = scope.verdict();
             summary.scope = scope.lines();
             summary.notes.extend(self.switches.note_on_lone_nodes(&self.nodes()));
-            if report.details.has_tried_auto && report.conclusion == Conclusion::Undecided {
-                summary.notes.push("`auto` followed this search, and was inconclusive too".to_owned());
-            }
-            if report.details.has_fallen_back && syntax == Syntax::Methods {
-                summary.notes.push("the plain search was inconclusive; `.auto()` skips it".to_owned());
-            }
         } else {
             summary.notes = self.of_finding(answer).assumptions();
             summary.notes.extend_from_slice(&report.notes);

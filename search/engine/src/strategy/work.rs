@@ -14,6 +14,8 @@ pub type Pause<'a> = &'a mut dyn FnMut(Paused<'_>) -> bool;
 pub struct Paused<'a> {
     /// Its work since the last pause.
     pub work: Work,
+    /// The number of nodes, with which the cost of every step grows.
+    pub nodes: usize,
     /// They run only if the callee advances them.
     pub alternatives: &'a mut dyn Alternatives,
     /// Whether it has reached a limit, so that only an alternative can still decide it.
@@ -57,13 +59,13 @@ pub enum Method {
 pub(crate) const PLAIN_STEP: Work = 4;
 
 /// The same in a system that has only queues.
-pub(crate) const QUEUE_STEP: Work = 2;
+pub(crate) const QUEUE_STEP: Work = 3;
 
 /// A step in a persistent set, with its share of choosing the set.
 pub(crate) const PERSISTENT_STEP: Work = 6;
 
 /// The nodes of a system for which those two hold. A step copies its state, so it takes longer in proportion to more.
-pub(crate) const NODES_PER_STEP: usize = 6;
+pub const NODES_PER_STEP: usize = 6;
 
 /// Trying the invariants on one pair of nodes.
 pub(crate) const PAIR: Work = 1;
@@ -73,6 +75,9 @@ pub(crate) const REDUCED_STEP: Work = 15;
 
 /// The same on lossy links, without the comparisons of networks.
 pub(crate) const LOSSY_STEP: Work = 10;
+
+/// The least for any step of a guided walk, even if no handler has to run.
+pub const WALK_STEP: Work = 60;
 
 /// The least for a step of a guided walk that checks linearizability, which it cannot cache.
 pub const MONITORED_STEP: Work = 250;

@@ -2,6 +2,7 @@
 
 mod progress;
 mod scheduler;
+mod shortest;
 mod turns;
 mod walks;
 
@@ -9,16 +10,14 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::time::Instant;
 
 use framework::testing::Predicate;
-use tracefile::numbers::counted;
 
 use self::progress::Progress;
 use self::scheduler::Scheduler;
 use self::turns::{End, Turns};
 use super::allocation::Turn;
 use super::ledger::{Key, OWN};
-use super::obligation::{Conclusion, ObligationKind as Kind, Status};
-use super::omission::Omission;
-use super::refusal::{Feature, QueryError};
+use super::obligation::{ObligationKind as Kind, Status};
+use super::refusal::QueryError;
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
@@ -30,6 +29,10 @@ use engine::results::{Budget, Verdict};
 pub(super) struct TurnOptions {
     /// The first campaign of a guided search that continues an earlier one.
     pub(super) first_campaign: u64,
+    /// Whether it searches the query's own system, whose deadlocks and liveness have a search after the turns.
+    pub(super) is_own: bool,
+    /// Whether it gives up on endless queues before its limit.
+    pub(super) stops_early: bool,
     /// Whether the reduction begins only once it pays.
     pub(super) reduces_late: bool,
     /// Whether persistent sets and weaker links compete with a breadth-first search.
@@ -68,27 +71,27 @@ impl Query {
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
     ) -> Result<Report, E> {
-        let report = self.run_auto(own, search, None)?;
+        let report = self.run_auto(own, Some(search))?;
         match own {
             Some(start) => Ok(Self { strategy: Strategy::Auto, ..self.clone() }.widen(start, report)?),
             None => Ok(report),
         }
     }
 
-    /// Runs the turns, and then the searches for the goals and the liveness properties of the own system. They add to what a `plain`
-    /// search has established.
+    /// Runs the turns, and then the searches for the goals and the liveness properties of the own system. Without `search`, that is
+    /// the only one.
     pub(super) fn run_auto<E: From<QueryError>>(
         &self,
         own: Option<&dyn Start>,
-        search: SearchDrawn<'_, E>,
-        plain: Option<&Report>,
+        search: Option<SearchDrawn<'_, E>>,
     ) -> Result<Report, E> {
         let query = Self { strategy: Strategy::Auto, ..self.clone() };
         query.validate().map_err(QueryError::from)?;
 
         let mut progress = Progress::default();
-        progress.ledger = plain.map(|plain| plain.ledger.clone()).unwrap_or_default();
-        progress.ledger.open(Key::new(Kind::Systems, 0, false), "every drawn system");
+        if search.is_some() {
+            progress.ledger.open(Key::new(Kind::Systems, 0, false), "every drawn system");
+        }
         progress.ledger.open_goals(&query);
         if own.is_some() {
             progress.ledger.open_properties(&query, false);
@@ -96,21 +99,21 @@ impl Query {
             progress.ledger.open_liveness(&query, false, true);
         }
 
-        let scheduler = Scheduler::new(&query, own.is_some(), plain);
+        let scheduler = Scheduler::new(&query, own.is_some(), search.is_some());
         let begun = Instant::now();
         let mut turns = Turns { query: &query, own, search_generated: search, scheduler, progress, begun };
         let verdict = match turns.run() {
             Continue(()) => Verdict::BudgetSpent(Budget::States),
             Break(End::Interrupted(verdict)) => verdict,
             Break(End::Error(error)) => return Err(error),
-            Break(End::Found(turn, report)) => return Ok(turns.progress.report_of_finding(turn, *report)),
+            Break(End::Found(turn, report)) => return Ok(turns.report_of_finding(turn, *report)),
         };
 
         // Once every system is exhausted, walks only sample healing, and the limit that ends them leaves nothing open.
         let is_open = turns.scheduler.allocation.may_draw() || !turns.progress.totals.is_all_complete();
         let is_limit = matches!(verdict, Verdict::BudgetSpent(Budget::Time | Budget::States));
         let limit = (is_open || !is_limit).then_some(verdict);
-        let mut report = turns.progress.report(limit, begun.elapsed());
+        let mut report = turns.progress.report(limit, begun.elapsed(), self.accept_bound);
 
         let faults = &self.settings.faults;
         let wants_faults = !faults.is_off() || faults.chosen().next().is_some();
@@ -125,34 +128,34 @@ impl Query {
             if report.earlier.is_empty() && self.is_enough(&report.results.verdict) {
                 self.reach_own_goals(start, &mut turns, &mut report)?;
             }
-            // The search for liveness is the same after any strategy.
-            match plain {
-                None => query.check_liveness(start, &mut report),
-                Some(plain) if has_checked_liveness(plain) => report.finishes.clone_from(&plain.finishes),
-                Some(_) => self.check_liveness(start, &mut report),
-            }
+            query.check_liveness(start, &mut report);
         }
 
-        report.details.has_fallen_back = plain.is_some();
         let mut report = report.concluded(&query);
         if !report.results.verdict.is_failure() {
             turns.progress.totals.complete_coverage(&mut report);
         }
-        Ok(report)
+        match own {
+            Some(start) => Ok(query.try_capacities(start, report)?),
+            None => Ok(report),
+        }
     }
 
     /// Searches for the goals of the query's own system.
     fn reach_own_goals<E: From<QueryError>>(
         &self,
         start: &dyn Start,
-        turns: &mut Turns<'_, E>,
+        turns: &mut Turns<'_, '_, E>,
         report: &mut Report,
     ) -> Result<(), QueryError> {
         let totals = &turns.progress.totals;
         let results = report.results.clone();
         report.details.witnesses = totals.witnesses(OWN);
 
-        let options = TurnOptions { has_alternatives: totals.is_weakened(OWN), ..TurnOptions::default() };
+        let options = TurnOptions {
+            has_alternatives: totals.is_weakened(OWN) || totals.has_added_symmetry(OWN),
+            ..TurnOptions::default()
+        };
         let mut query = Self { reduce: totals.is_reduced(OWN), turn: Some(options), ..self.clone() };
         for (strategy, states) in turns.scheduler.turn_to_goals(totals, results.stats.states, self.budget()) {
             query.strategy = strategy;
@@ -172,88 +175,9 @@ impl Query {
         Ok(())
     }
 
-    /// Returns whether `auto` continues if the plain search is undecided.
-    pub(super) fn may_continue_with_auto(&self) -> bool {
-        let is_plain = self.strategy == Strategy::Bfs && !self.reduce && self.peers.is_none();
-        self.falls_back && is_plain && self.is_unlimited()
-    }
-
-    /// Returns the report of `auto` if it [continues](Self::falls_back) and decides more, and else that of the plain search.
-    pub(super) fn continue_with_auto(
-        &self,
-        start: &dyn Start,
-        mut plain: Report,
-    ) -> Result<Report, QueryError> {
-        if !self.may_continue_with_auto() || !leaves_room_for_auto(&plain) {
-            return Ok(plain);
-        }
-
-        let mut auto =
-            self.run_auto::<QueryError>(Some(start), &mut |_, _| Err(Unsearched::Absent), Some(&plain))?;
-        let states = counted(plain.results.stats.states, "state");
-        let note =
-            format!("breadth-first search was inconclusive after {states}, so the strategy `auto` followed");
-        if !decides_more(&auto, &plain) {
-            plain.details.has_tried_auto = true;
-            plain.advice.retain(|feature| *feature != Feature::Reduce);
-            plain.notes.extend([note].into_iter().chain(auto.details.parts));
-            plain.warnings.extend(auto.details.remarks.unreduced);
-            return Ok(plain);
-        }
-
-        // The turn that has found a failure knew nothing of liveness.
-        if auto.results.verdict.is_failure() {
-            auto.ledger.open_liveness(self, false, false);
-            auto.obligations = auto.ledger.obligations();
-        }
-
-        auto.results.stats.elapsed += plain.results.stats.elapsed;
-        auto.notes.insert(0, note);
-        auto.details.has_fallen_back = true;
-        Ok(auto)
-    }
-
-    /// Returns the steps of all searches together. Without a limit of the user's, the exhaustive search may visit as many states by itself.
+    /// Returns the limit on states, or on the steps of the searches that share it.
     pub(super) fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { self.default_limit() };
         self.settings.max_states.unwrap_or(default)
-    }
-}
-
-/// Returns whether a plain search has left something undecided that walks or a reduction can decide.
-fn leaves_room_for_auto(plain: &Report) -> bool {
-    let mut obligations = plain.obligations.iter();
-    match (&plain.results.verdict, plain.conclusion) {
-        (_, Conclusion::Failed | Conclusion::Trapped) => false,
-        (Verdict::BudgetSpent(Budget::States), _) => {
-            obligations.any(|it| it.kind == Kind::Handlers && matches!(it.status, Status::UpToStates { .. }))
-        }
-        // Walks would not decide any other property of a system that has been exhausted.
-        (Verdict::Exhausted, Conclusion::Undecided) => {
-            obligations.all(|it| matches!(it.kind, Kind::Handlers | Kind::Healing))
-        }
-        _ => false,
-    }
-}
-
-/// Returns whether no property is left for the search for liveness, which a missed goal may have prevented.
-fn has_checked_liveness(plain: &Report) -> bool {
-    let of_runs = [Kind::Deadlock, Kind::CanFinish, Kind::Livelock, Kind::Liveness];
-    plain.obligations.iter().all(|it| it.status != Status::Open || !of_runs.contains(&it.kind))
-}
-
-/// Returns whether the report of `auto` should replace that of the plain search, whose counts are otherwise kept.
-fn decides_more(auto: &Report, plain: &Report) -> bool {
-    let is_limited = auto.omissions.iter().any(|it| matches!(it, Omission::States(_) | Omission::Sampled));
-    match auto.conclusion {
-        // Only the sample of a healing property may be left to accept.
-        Conclusion::Undecided if auto.ledger.conclusion(false) == Conclusion::Passed => {
-            auto.results.verdict == Verdict::Exhausted && plain.results.verdict != Verdict::Exhausted
-        }
-        Conclusion::Undecided => auto.results.verdict == Verdict::Canceled,
-        Conclusion::Failed | Conclusion::Trapped => true,
-        _ if !is_limited => true,
-        Conclusion::GoalNotFound => auto.ledger.own().any(|(.., entry)| entry.is_unreachable()),
-        _ => matches!(plain.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound),
     }
 }

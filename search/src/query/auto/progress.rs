@@ -61,11 +61,16 @@ impl Progress {
     }
 
     /// Returns the report of all turns, still without a conclusion. `limit` is the verdict if a limit has left something open.
-    pub(super) fn report(&mut self, limit: Option<Verdict>, elapsed: Duration) -> Report {
-        let mut report = self.totals.report(limit, elapsed);
+    pub(super) fn report(&mut self, limit: Option<Verdict>, elapsed: Duration, accept_bound: bool) -> Report {
+        let mut report = self.totals.report(limit, elapsed, accept_bound);
         report.earlier = take(&mut self.failures);
         report.details.found_in = take(&mut self.found_in);
         report.ledger = take(&mut self.ledger);
+
+        let key = Key::new(Kind::Systems, 0, false);
+        if report.ledger.status(key).is_none() {
+            return report;
+        }
 
         let mut systems = Entry::from(match report.results.verdict {
             Verdict::Refused { .. } => Status::Failed,
@@ -75,7 +80,7 @@ impl Progress {
         if self.totals.skipped() > 0 {
             systems.omissions.push(Omission::Systems(self.totals.skipped()));
         }
-        report.ledger.settle(Key::new(Kind::Systems, 0, false), systems);
+        report.ledger.settle(key, systems);
         report
     }
 }

@@ -1,6 +1,7 @@
 //! Chooses each search of `auto`, and keeps the accounts of their time and their budget.
 //!
-//! Short searches that may find a failure at once come first. The others share the time: the one that has done the least
+//! The exhaustive search begins, so a small system needs no other. With generated systems, short searches of those and of the own system
+//! come first instead. The others share the time: the one that has done the least
 //! [work](engine::strategy::work) goes next. Work is counted and not timed, so the order is the same on every machine.
 //!
 //! The exhaustive search pauses after each round, until the others have caught up with it. Its [alternatives](Alternative) run in those
@@ -16,7 +17,7 @@ use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use crate::query::totals::Totals;
 use crate::query::{Query, Strategy};
-use engine::strategy::work::{Alternative, Method, Work};
+use engine::strategy::work::{Alternative, Method, NODES_PER_STEP, Work};
 
 /// The steps of a system's walks for each state of its shallow searches.
 const STEPS_PER_STATE: u64 = 16;
@@ -26,6 +27,9 @@ const PROMISING_SHARE: Work = 4;
 
 /// The exhaustive search gets this many times the work of any other alternative.
 const DOUBTFUL_PART: Work = 32;
+
+/// The work of the exhaustive search before the first walks, which take about as long. Both grow with the nodes.
+const HEAD_START: Work = 100_000;
 
 /// The steps of the short walks that look for a goal first, after a large proof.
 const GOAL_STEPS: u64 = 50_000;
@@ -65,12 +69,16 @@ pub(super) struct Scheduler {
     /// For each system, the budget of its last shallow search.
     shallow: SortedMap<usize, u64>,
     exhaustive: Stage,
-    /// Whether a plain search has already reached its limit where the reduction applies.
-    reduces_at_once: bool,
+    has_generated: bool,
+    head_start: Work,
+    /// Whether walks go on after a proof, to sample the healing property. One system of a course does not ask for the course's.
+    samples_healing: bool,
+    /// Whether the exhaustive search may give up on endless queues.
+    stops_early: bool,
 
     /// The states and steps that are neither spent nor set aside.
     budget: u64,
-    /// The states that the exhaustive search may visit whatever the others spend, unless the user has limited all together.
+    /// The states that the exhaustive search may visit whatever the others spend, unless it shares a limit with generated systems.
     budget_of_proof: Option<u64>,
     /// By [`Kind`]. That of the exhaustive search includes its alternatives.
     work: [Work; 4],
@@ -81,15 +89,25 @@ pub(super) struct Scheduler {
 }
 
 impl Scheduler {
-    pub(super) fn new(query: &Query, has_own_system: bool, plain: Option<&Report>) -> Self {
+    pub(super) fn new(query: &Query, has_own_system: bool, has_generated: bool) -> Self {
+        let is_asked = has_generated || !query.has_shared_properties;
+        let budget_of_proof = match query.settings.max_states {
+            _ if query.is_unlimited() => Some(query.default_limit()),
+            _ if has_generated => None,
+            limit => Some(limit.unwrap_or(u64::MAX)),
+        };
+
         Self {
             walks: has_own_system.then(|| Walks::new(query)),
-            allocation: Allocation::new(u64::MAX),
+            allocation: if has_generated { Allocation::new(u64::MAX) } else { Allocation::empty() },
             shallow: SortedMap::new(),
             exhaustive: if has_own_system { Stage::Waits } else { Stage::HasEnded },
-            reduces_at_once: plain.is_some_and(|plain| plain.details.remarks.would_reduce),
+            has_generated,
+            head_start: HEAD_START,
+            samples_healing: is_asked && query.guidance.healing().is_some(),
+            stops_early: query.is_unlimited() && !query.accept_bound,
             budget: query.budget(),
-            budget_of_proof: query.is_unlimited().then_some(query.default_limit()),
+            budget_of_proof,
             work: [0; 4],
             has_generated_yielded: false,
             credit: [0; 2],
@@ -116,24 +134,29 @@ impl Scheduler {
     }
 
     fn choose(&self, progress: &Progress) -> Option<Kind> {
-        if self.budget == 0 {
+        let work = |kind: &Kind| self.work[*kind as usize];
+        let is_paused = matches!(self.exhaustive, Stage::Runs(_));
+        if !self.has_generated && self.exhaustive == Stage::Waits {
+            return Some(Kind::Exhaustive);
+        }
+        if self.budget == 0 || !self.has_generated && is_paused && work(&Kind::Exhaustive) < self.head_start {
             return None;
         }
 
         // A lab that never runs out of new and growing systems gets the whole budget.
+        let needs_walks =
+            !progress.totals.is_complete(OWN) || self.samples_healing && progress.totals.needs_walks(OWN);
         let first = [
-            (Kind::Walks, self.walks.as_ref().is_some_and(|walks| !walks.has_begun)),
+            (Kind::Walks, needs_walks && self.walks.as_ref().is_some_and(|walks| !walks.has_begun)),
             (Kind::Shallow, self.shallow_turn(progress).is_some()),
             (Kind::Generated, self.allocation.has_shares()),
         ];
         let in_turn = [
-            (Kind::Walks, self.walks.is_some() && progress.totals.needs_walks(OWN)),
+            (Kind::Walks, self.walks.is_some() && needs_walks),
             (Kind::Generated, self.allocation.has_reserve()),
             (Kind::Exhaustive, self.exhaustive == Stage::Waits && !progress.totals.is_complete(OWN)),
         ];
 
-        let work = |kind: &Kind| self.work[*kind as usize];
-        let is_paused = matches!(self.exhaustive, Stage::Runs(_));
         let is_due = |(kind, applies): (Kind, bool)| {
             (applies && (!is_paused || work(&kind) < work(&Kind::Exhaustive))).then_some(kind)
         };
@@ -160,8 +183,8 @@ impl Scheduler {
             // Beside it, the others keep half of their budget, or a third if the walks reach nothing new.
             Kind::Exhaustive => {
                 let all = self.budget;
-                self.budget =
-                    if totals.is_growing(OWN) { all / 2 } else { all.saturating_sub(FIRST_STEPS) / 3 };
+                let may_grow = totals.is_growing(OWN) || totals.walked(OWN) == 0;
+                self.budget = if may_grow { all / 2 } else { all.saturating_sub(FIRST_STEPS) / 3 };
 
                 let set_aside = all - self.budget;
                 self.exhaustive = Stage::Runs(set_aside);
@@ -176,7 +199,7 @@ impl Scheduler {
         let walks =
             progress.latest.filter(|turn| turn.strategy == Strategy::Guided && self.walks.is_some())?;
         let totals = &progress.totals;
-        let is_beside_exhaustive = walks.system == OWN && walks.states > FIRST_STEPS;
+        let is_beside_exhaustive = walks.system == OWN && (walks.states > FIRST_STEPS || !self.has_generated);
         if !totals.is_growing(walks.system) || totals.is_complete(walks.system) || is_beside_exhaustive {
             return None;
         }
@@ -192,7 +215,9 @@ impl Scheduler {
         TurnOptions {
             first_campaign: walks.map_or(0, |walks| walks.campaigns.start),
             // The turn of a generated system must be a search that a command can repeat.
-            reduces_late: turn.system == OWN && !self.reduces_at_once,
+            reduces_late: turn.system == OWN,
+            is_own: turn.system == OWN,
+            stops_early: kind == Kind::Exhaustive && self.stops_early,
             has_alternatives: kind == Kind::Exhaustive,
             ..TurnOptions::default()
         }
@@ -217,7 +242,7 @@ impl Scheduler {
             // Its pauses have reported its work.
             (Kind::Exhaustive, _, Stage::Runs(set_aside)) => {
                 self.exhaustive = Stage::HasEnded;
-                self.budget += set_aside.saturating_sub(states);
+                self.budget += if self.has_generated { set_aside.saturating_sub(states) } else { 0 };
                 return;
             }
             _ => {}
@@ -227,13 +252,19 @@ impl Scheduler {
         self.budget = self.budget.saturating_sub(states);
     }
 
+    /// Returns the work of all searches so far.
+    pub(super) fn total_work(&self) -> Work {
+        self.work.iter().sum()
+    }
+
     /// Lets the exhaustive search begin again.
     pub(super) fn repeat_exhaustive(&mut self) {
         self.exhaustive = Stage::Waits;
     }
 
     /// Charges a round of a paused search, which earns its alternatives their shares.
-    pub(super) fn record_round(&mut self, work: Work, alternatives: &[Alternative]) {
+    pub(super) fn record_round(&mut self, work: Work, nodes: usize, alternatives: &[Alternative]) {
+        self.head_start = HEAD_START * (nodes / NODES_PER_STEP).max(1) as Work;
         self.work[Kind::Exhaustive as usize] += work;
         for of_method in alternatives.chunk_by(|a, b| a.method == b.method) {
             let share = if of_method[0].is_promising { work * PROMISING_SHARE } else { work / DOUBTFUL_PART };
@@ -256,9 +287,10 @@ impl Scheduler {
         self.budget = 0;
 
         let walks = (Strategy::Guided, budget);
-        let exhaustive = (Strategy::Bfs, budget);
+        let exhaustive = (Strategy::Bfs, self.budget_of_proof.unwrap_or(budget));
         let is_by_alternative = totals.is_weakened(OWN) || totals.has_persistent_sets(OWN);
         match totals.is_complete(OWN) {
+            false if states <= GOAL_STEPS => vec![exhaustive, walks],
             false => vec![walks, exhaustive],
             // Reaching a goal breadth first takes about as long as the proof, and far longer if that was an alternative's.
             true if is_by_alternative || totals.is_reduced(OWN) && states > GOAL_STEPS => {

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use super::progress::Progress;
 use super::scheduler::{Kind, Next, Scheduler};
-use super::{SearchDrawn, TurnOptions, Unsearched};
+use super::{SearchDrawn, TurnOptions, Unsearched, shortest};
 use crate::query::allocation::Turn;
 use crate::query::ledger::OWN;
 use crate::query::omission::Omission;
@@ -30,16 +30,16 @@ pub(super) enum End<E> {
 
 pub(super) type Flow<E> = ControlFlow<End<E>>;
 
-pub(super) struct Turns<'a, E> {
+pub(super) struct Turns<'a, 'b, E> {
     pub(super) query: &'a Query,
     pub(super) own: Option<&'a dyn Start>,
-    pub(super) search_generated: SearchDrawn<'a, E>,
+    pub(super) search_generated: Option<SearchDrawn<'b, E>>,
     pub(super) scheduler: Scheduler,
     pub(super) progress: Progress,
     pub(super) begun: Instant,
 }
 
-impl<'a, E: From<QueryError>> Turns<'a, E> {
+impl<'a, E: From<QueryError>> Turns<'a, '_, E> {
     /// Takes turns until the scheduler has none.
     pub(super) fn run(&mut self) -> Flow<E> {
         while let Some(Next::Search(kind, turn)) = self.scheduler.next(&self.progress, &[], false) {
@@ -50,8 +50,8 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
 
     /// Fills the pause of a search, with turns that may use this much `memory`. It ends early at a failure that the query continues after.
     pub(super) fn fill_pause(&mut self, paused: Paused<'_>, memory: Option<u64>) -> Flow<E> {
-        let Paused { work, alternatives, is_over } = paused;
-        self.scheduler.record_round(work, &alternatives.list());
+        let Paused { work, nodes, alternatives, is_over } = paused;
+        self.scheduler.record_round(work, nodes, &alternatives.list());
 
         let known_failures = self.progress.failures.len();
         while self.progress.failures.len() == known_failures {
@@ -64,6 +64,24 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
             }
         }
         Continue(())
+    }
+
+    /// Completes the report of the turn whose finding has ended the searches.
+    pub(super) fn report_of_finding(self, turn: Turn, mut report: Report) -> Report {
+        if let Some(start) = self.own.filter(|_| turn.system == OWN) {
+            let mut query = self.query.clone();
+            self.adapter(Kind::Shallow, turn, None)(&mut query);
+            report = shortest::of(report, &query, start, self.scheduler.total_work());
+
+            // The turn knew nothing of these.
+            if report.results.verdict.is_failure() {
+                report.ledger.open_goals(self.query);
+                report.ledger.open_liveness(self.query, false, false);
+                report.obligations = report.ledger.obligations();
+            }
+            report.results.stats.elapsed = self.begun.elapsed();
+        }
+        self.progress.report_of_finding(turn, report)
     }
 
     fn take_turn(&mut self, kind: Kind, turn: Turn, memory: Option<u64>) -> Flow<E> {
@@ -158,7 +176,8 @@ impl<'a, E: From<QueryError>> Turns<'a, E> {
     /// Runs the turn of a generated system, whose liveness properties are left out.
     fn search_generated(&mut self, turn: Turn, adapt: &dyn Fn(&mut Query)) -> Result<Report, Unsearched<E>> {
         let has_liveness = Cell::new(false);
-        let report = (self.search_generated)(turn, &|query| {
+        let search = self.search_generated.as_mut().ok_or(Unsearched::Absent)?;
+        let report = search(turn, &|query| {
             has_liveness.set(!query.liveness.is_empty());
             adapt(query);
         })?;

@@ -12,7 +12,7 @@ use crate::query::allocation::{FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use engine::strategy::guided;
-use engine::strategy::work::{MONITORED_STEP, RELIABLE_WALK_STEP, Work};
+use engine::strategy::work::{MONITORED_STEP, RELIABLE_WALK_STEP, WALK_STEP, Work};
 
 /// The work after which walks yield to a proof. Most bugs that they can find show sooner, and most checks are of correct code.
 const PATIENCE: Work = 8_000_000;
@@ -36,7 +36,7 @@ pub(super) struct Walks {
 impl Walks {
     pub(super) fn new(query: &Query) -> Self {
         let is_monitored = query.settings.monitors.iter().any(|monitor| monitor.history().is_none());
-        let step = if is_monitored { MONITORED_STEP } else { 0 };
+        let step = if is_monitored { MONITORED_STEP } else { WALK_STEP };
         let may_crash = !query.settings.faults.is_off();
         Self { step, work: 0, has_begun: false, may_crash, is_modest: false, campaigns: 0..0 }
     }

@@ -26,6 +26,9 @@ pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Re
     }
 
     job.query.peers = placeholder_peers(request);
+    if job.query.peers.is_some() && !job.is_given("strategy") {
+        job.query.strategy = Strategy::Bfs;
+    }
     if request.before_preset.is_some() && request.verb == "search" {
         search_as_preset(request, &mut job);
     }
@@ -51,7 +54,7 @@ fn search_as_preset(request: &Request, job: &mut Job) {
     }
 
     job.has_preset_crashes = true;
-    if job.query.strategy == Strategy::Auto {
+    if job.query.strategy == Strategy::Auto && job.is_given("strategy") {
         job.set(SearchOption::AcceptBound);
         if !job.is_given("max-states") && !job.is_given("max-time") {
             job.set(SearchOption::MaxStates(PRESET_STEPS));

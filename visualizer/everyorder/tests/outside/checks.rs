@@ -3,7 +3,7 @@
 use everyorder::foreign::{Foreign, Identity, Outputs};
 use everyorder::testing::picture::{Picture, Row};
 use everyorder::trace::TraceFile;
-use everyorder::{Address, Check, Context, Links, Model, Node, Options, Predicate, StepPredicate};
+use everyorder::{Address, Check, Context, Links, Model, Node, Options, Predicate, StepPredicate, Strategy};
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::PROTOCOL;
@@ -111,9 +111,10 @@ fn a_pass_says_what_it_left_out() {
     let check = || Check::new(counter()).accept_bound();
     assert_eq!(left_out(check().max_depth(5)), "states beyond depth 5; crashes");
     assert_eq!(
-        left_out(check().max_states(5).crashes(1)),
+        left_out(check().strategy(Strategy::Bfs, 0).max_states(5).crashes(1)),
         "all but the first 5 states; crashes beyond 1, and any inside `persist`, which is atomic and immediate"
     );
+    assert_eq!(left_out(check().max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
     assert!(

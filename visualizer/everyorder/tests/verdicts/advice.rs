@@ -1,6 +1,6 @@
 //! An undecided check suggests only the options that would work.
 
-use everyorder::{Address, Check, Context, HistoryVariable, Links, Model, Node, Predicate};
+use everyorder::{Address, Check, Context, HistoryVariable, Links, Model, Node, Predicate, Strategy};
 use serde::{Deserialize, Serialize};
 
 /// Answers each number below 12 with one that has no effect, so states differ only in their messages.
@@ -27,6 +27,10 @@ fn model() -> Model {
     Model::new().node(Address::server(1), Chatty).goal(is_up)
 }
 
+fn plain(model: Model) -> Check {
+    Check::new(model).strategy(Strategy::Bfs, 0)
+}
+
 /// Returns whether the reduction and `auto` are suggested.
 fn advice(check: Check) -> [bool; 2] {
     let report = check.max_states(100).run();
@@ -36,25 +40,22 @@ fn advice(check: Check) -> [bool; 2] {
 
 #[test]
 fn the_reduction_is_suggested_only_where_it_stays_on() {
-    assert_eq!(advice(Check::new(model())), [true, true]);
-    Check::new(model()).max_states(100).reduce().assert_ok();
+    assert_eq!(advice(plain(model())), [true, true]);
+    plain(model()).max_states(100).reduce().assert_ok();
 
     let history = HistoryVariable::new((), |(), _| {});
-    assert_eq!(
-        advice(Check::new(model().monitor(history.invariant("any", |(), _| true.into())))),
-        [true, true]
-    );
+    assert_eq!(advice(plain(model().monitor(history.invariant("any", |(), _| true.into())))), [true, true]);
 
     let history =
         history.invariant("quiet", |(), view| (!view.any_message::<u8>(|_, _, it| *it > 99)).into());
     let of_network = Predicate::holds("quiet", |view| !view.any_message::<u8>(|_, _, number| *number > 99));
     for check in [
-        Check::new(model().monitor(history)),
-        Check::new(model().invariant(of_network.clone())),
-        Check::new(model().assume(of_network)),
-        Check::new(model().node(Address::server(2), Chatty).links(Links::ReliableFifo)),
-        Check::new(model()).max_depth(20),
-        Check::new(model()).deadlock().lose(0),
+        plain(model().monitor(history)),
+        plain(model().invariant(of_network.clone())),
+        plain(model().assume(of_network)),
+        plain(model().node(Address::server(2), Chatty).links(Links::ReliableFifo)),
+        plain(model()).max_depth(20),
+        plain(model()).deadlock().lose(0),
     ] {
         assert_eq!(advice(check.clone()), [false, true]);
         assert!(
@@ -70,10 +71,10 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
 
 #[test]
 fn nothing_is_suggested_that_would_drop_a_property() {
-    assert_eq!(advice(Check::new(model()).eventually_always()), [false, false]);
-    assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [true, true]);
-    assert_eq!(advice(Check::new(model()).deadlock()), [false, false]);
-    assert_eq!(advice(Check::new(model()).guided(0)), [false, false]);
+    assert_eq!(advice(plain(model()).eventually_always()), [false, false]);
+    assert_eq!(advice(plain(model().eventually_always(Predicate::always()))), [true, true]);
+    assert_eq!(advice(plain(model()).deadlock()), [false, false]);
+    assert_eq!(advice(plain(model()).guided(0)), [false, false]);
 }
 
 #[test]
@@ -84,16 +85,16 @@ fn each_suggested_call_decides_the_check() {
         crate::strategies::assert_passes(call(check.clone()));
     };
 
-    let limited = Check::new(model()).max_states(3_000);
+    let limited = plain(model()).max_states(3_000);
     follow(&limited, ".auto().max_states(30_000)", |check| check.auto().max_states(30_000));
     follow(&limited, ".auto().accept_bound()", |check| check.auto().accept_bound());
     follow(&limited, ".reduce()", Check::reduce);
-    follow(&Check::new(model()).max_depth(11), ".max_depth(13)", |check| check.max_depth(13));
+    follow(&plain(model()).max_depth(11), ".max_depth(13)", |check| check.max_depth(13));
 
     let far = Predicate::holds("far", |view| {
         (12..24).all(|wanted| view.any_message::<u8>(|_, _, it| *it == wanted))
     });
-    follow(&Check::new(model().goal(far)).max_depth(10).accept_bound(), ".max_depth(12)", |check| {
+    follow(&plain(model().goal(far)).max_depth(10).accept_bound(), ".max_depth(12)", |check| {
         check.max_depth(12)
     });
 

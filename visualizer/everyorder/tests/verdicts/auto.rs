@@ -220,7 +220,7 @@ fn each_failure_has_the_trace_of_its_drawn_system() {
 fn given_options_stay_fixed() {
     let size = Options { own: [("size".to_owned(), "10".to_owned())].into(), ..Options::default() };
     let report = Check::of(&Dials(&["30"]), size).strategy(Strategy::Auto, 0).crashes(0).verbose().run();
-    assert!(report.is_ok() && report.to_string().contains("searched 1 system in"), "{report}");
+    assert!(report.is_ok() && report.to_string().contains("\nsystem: "), "{report}");
 }
 
 #[test]
@@ -317,7 +317,7 @@ fn a_generated_partition_does_not_replace_configured_links() {
         .configure(|it| _ = it.delivery.link(Address::server(1), Address::server(2), false))
         .verbose()
         .run();
-    assert!(report.is_ok() && report.to_string().contains("searched 1 system in"), "{report}");
+    assert!(report.is_ok() && report.to_string().contains("\nsystem: "), "{report}");
 }
 
 #[test]

@@ -187,7 +187,7 @@ fn no_advice_leads_to_a_pass_that_leaves_liveness_open() {
 
     let advice =
         Vec::from_iter(report.lines().filter(|line| line.starts_with("next:") || line.starts_with("or:")));
-    assert!(advice.iter().any(|line| line.contains(".auto()")), "{report}");
+    assert!(advice.iter().any(|line| line.contains(".max_states(")), "{report}");
     assert!(advice.iter().all(|line| !line.contains("accept_bound")), "{report}");
 }
 

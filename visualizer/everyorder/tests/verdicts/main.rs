@@ -39,3 +39,4 @@ mod viewer;
 mod views;
 mod walks;
 mod warnings;
+mod without_options;

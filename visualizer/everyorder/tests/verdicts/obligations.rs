@@ -158,8 +158,12 @@ fn so_is_the_search_for_a_goal_that_was_missed() {
 
 #[test]
 fn a_limit_that_only_the_lazy_search_reaches_is_no_pass() {
-    let check = || monitored(Bug::Lies, 30_000);
-    check().assert_violates("results are linearizable");
+    monitored(Bug::Lies, 30_000).assert_violates("results are linearizable");
+    let sampled = monitored(Bug::Lies, 30_000).max_states(100);
+    assert_eq!(sampled.clone().run().conclusion(), Conclusion::Undecided);
+    assert!(sampled.accept_bound().run().left_out().contains(&Omission::IdleClients));
+
+    let check = || monitored(Bug::Lies, 30_000).strategy(Strategy::Bfs, 0);
     for (check, verdict) in [
         (check().max_states(100), "budget-states"),
         (check().max_depth(8), "budget-depth"),
@@ -234,8 +238,8 @@ fn healing_is_only_ever_sampled() {
         assert!(report.is_ok(), "{report}");
         report.obligations().iter().find(|it| it.kind == ObligationKind::Healing).unwrap().status.clone()
     };
-    assert_eq!(check.clone().auto().run().conclusion(), Conclusion::Undecided);
-    let report = check.clone().auto().accept_bound().strict().run();
+    assert_eq!(check.clone().run().conclusion(), Conclusion::Undecided);
+    let report = check.clone().accept_bound().strict().run();
     assert_eq!((healing(&report), &report.results.verdict), (Status::Sampled, &Verdict::Exhausted));
     assert_eq!(
         report.left_out(),
@@ -251,7 +255,7 @@ fn healing_is_only_ever_sampled() {
 
     let walks = check.clone().max_states(500).accept_bound();
     let stopped = walks.clone().guided(0).configure(|it| _ = it.delivery.timers(false));
-    for report in [check, walks.random(0), stopped].map(Check::run) {
+    for report in [check.strategy(Strategy::Bfs, 0), walks.random(0), stopped].map(Check::run) {
         assert_eq!(healing(&report), Status::LeftOut);
         assert!(report.left_out().contains(&Omission::Healing("answers".to_owned())), "{report}");
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use everyorder::search::{self, Conclusion, Settings};
 use everyorder::testing::Event;
-use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
+use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, StepPredicate, Strategy};
 use serde::{Deserialize, Serialize};
 
 use crate::protocols;
@@ -48,7 +48,7 @@ fn protocols_that_need_order_fail_without_it_in_real_steps() {
 }
 
 #[test]
-fn a_default_search_falls_back_to_the_proof() {
+fn the_default_search_finds_the_proof() {
     concludes(Conclusion::Passed, check("bit", 4, Links::ReliableFifo));
 }
 
@@ -65,13 +65,13 @@ fn a_protocol_that_needs_single_requests_is_proved_with_duplicates_between_serve
 fn the_plain_search_keeps_ignored_deliveries() {
     let states = |check: Check| check.run().results.stats.states;
     let check = check("synod", 2, Links::Fifo);
-    assert!(states(check.clone()) > 10 * states(check.reduce()));
+    assert!(states(check.clone().strategy(Strategy::Bfs, 0)) > 10 * states(check.reduce()));
 }
 
 #[test]
 fn an_infinite_search_names_the_message_that_piles_up() {
     let check = check("wait", 3, Links::Fifo).max_states(20_000);
-    for check in [check.clone(), check.deadlock().auto()] {
+    for check in [check.clone().strategy(Strategy::Bfs, 0), check.deadlock()] {
         let text = concludes(Conclusion::Undecided, check);
         let text = Vec::from_iter(text.split_whitespace()).join(" ");
         assert!(text.contains("copies of `Data` from server1 to server2"), "{text}");
@@ -257,7 +257,7 @@ fn auto_gives_up_on_an_endless_queue_that_no_reduction_avoids() {
         text.contains("the partial-order reduction is off: the invariant `no gap` is not written"),
         "{text}"
     );
-    assert!(text.contains("next: to get a proof for bounded queues, use `.capacity(2)`"), "{text}");
+    assert!(text.contains("next: to accept that bound, use `.capacity(2)`"), "{text}");
     assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
 }
 
@@ -273,5 +273,5 @@ fn a_report_names_what_kept_a_reduction_off_at_any_limit() {
     }
 
     let text = check.default_states(30_000).run().to_string();
-    assert!(text.contains("reduction is off") && text.contains("was inconclusive too"), "{text}");
+    assert!(text.contains("reduction is off"), "{text}");
 }

@@ -6,10 +6,11 @@ use everyorder::search::{Strategy, audit_enabled_events};
 /// The budget of each search that samples.
 const STEPS: u64 = 4_000;
 
-/// Returns the check as a plain, a reduced and a symmetric breadth-first search.
-fn exhaustive(check: impl Fn() -> Check) -> [Check; 3] {
+/// Returns the check as the default search, and as a plain, a reduced and a symmetric breadth-first one.
+fn exhaustive(check: impl Fn() -> Check) -> [Check; 4] {
     audit_enabled_events();
-    [check(), check().reduce(), check().configure(|settings| settings.symmetry = true)]
+    let plain = || check().strategy(Strategy::Bfs, 0);
+    [check(), plain(), check().reduce(), plain().symmetry()]
 }
 
 /// Returns the check with each strategy that samples.

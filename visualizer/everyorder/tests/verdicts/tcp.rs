@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use everyorder::search::Conclusion::{Failed, Passed, Undecided};
-use everyorder::{Address, Check, Context, Model, Node, Predicate};
+use everyorder::{Address, Check, Context, Model, Node, Predicate, Strategy};
 use serde::{Deserialize, Serialize};
 
 use crate::classics::{self, Variant};
@@ -31,7 +31,11 @@ fn a_plain_search_counts_every_state() {
         ("cache", 4, 45_672),
     ];
     for (name, size, count) in counts {
-        assert_eq!(states(check(name, size, Variant::default()).deadlock()), count, "{name}");
+        assert_eq!(
+            states(check(name, size, Variant::default()).strategy(Strategy::Bfs, 0).deadlock()),
+            count,
+            "{name}"
+        );
     }
 }
 
@@ -82,11 +86,14 @@ fn a_capacity_decides_the_liveness_of_protocols_that_send_forever() {
 #[test]
 fn endless_queues_end_a_search_early_with_advice() {
     let gossip = check("crdt", 2, Variant { periodic: true, live: true, ..Variant::default() });
-    let report = gossip.strict().run();
+    let report = gossip.clone().strict().run();
     assert_eq!(report.conclusion(), Undecided);
 
     let text = report.to_string();
-    assert!(text.contains("queues grow without end") && text.contains("`.capacity(2)`"), "{text}");
+    assert!(text.contains("queues grow without end") && !text.contains("max_states"), "{text}");
+
+    let (_, advice) = text.split_once("to accept that bound, use `.capacity(").unwrap();
+    gossip.capacity(advice[..advice.find(')').unwrap()].parse().unwrap()).assert_ok();
 }
 
 /// Tells one peer on each tick, once it knows.

@@ -1,45 +1,9 @@
 //! Asks the questions that a graph has left open again, on other bounded links.
 
 use super::graph::Extent;
-use super::trap::FinishAnswer;
 use super::{Answer, Answers, Liveness, Questions, check_graph};
 use crate::config::{Capacity, Config, Overflow};
 use crate::model::state::State;
-use crate::results::Results;
-
-/// Looks for a counterexample with short queues, after endless ones have ended a search early. It is real, and may be much deeper.
-///
-/// If short queues cannot tell, the search runs to its limit after all.
-pub(super) fn look_deeper(
-    starts: &[State],
-    config: &Config,
-    questions: Questions<'_>,
-    first: &Answers,
-) -> Option<(Results, Answers)> {
-    let suggested = first.pile.as_ref().filter(|_| first.has_stopped_early)?.capacity;
-    let needed = starts.iter().map(State::longest_link).fold(suggested, usize::max);
-    let capacity = Capacity { messages: needed.try_into().ok()?, overflow: Overflow::Waits };
-    let bounded = Config { capacity: Some(capacity), ..config.clone() };
-    let (results, mut answers) = check_graph(starts, &bounded, questions, Extent::Whole);
-    if results.verdict.is_without_finding() {
-        prove(starts, &bounded, Questions { announce_drops: None, ..questions }, &mut answers);
-    }
-
-    let mut is_open = false;
-    for answer in answers.deadlock.iter_mut().chain(answers.properties.iter_mut().map(|it| &mut it.answer)) {
-        is_open |= matches!(answer, Answer::Full(_) | Answer::Finish(FinishAnswer::Trap(_)));
-
-        // The user has not asked for the bound, so nothing counts as proved within it.
-        if !matches!(answer, Answer::Violated) {
-            *answer = Answer::Limited;
-        }
-    }
-
-    if results.verdict.is_failure() {
-        return Some((results, answers));
-    }
-    is_open.then(|| check_graph(starts, config, Questions { stops_early: false, ..questions }, Extent::Whole))
-}
 
 /// Asks again where waiting steps have left a question open, on links that drop a copy of a message to make room.
 ///

@@ -167,7 +167,8 @@ pub struct Answers {
     pub pile: Option<Piled>,
     /// Whether the capacity of a link left out a step.
     pub is_cut_by_capacity: bool,
-    has_stopped_early: bool,
+    /// Whether it has given up on endless queues, before its limit.
+    pub has_stopped_early: bool,
     /// See [`Graph::is_partial`].
     is_partial: bool,
     /// On links with a capacity, the hash of each combination of node states.
@@ -187,9 +188,6 @@ pub fn check(starts: &[State], config: &Config, questions: Questions<'_>) -> (Re
         return (results, answers);
     }
 
-    if let Some(deeper) = bounded::look_deeper(starts, config, questions, &answers) {
-        return deeper;
-    }
     bounded::prove(starts, config, questions, &mut answers);
     (results, answers)
 }

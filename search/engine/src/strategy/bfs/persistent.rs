@@ -92,6 +92,11 @@ impl PossibleSends {
         Self { neighbors: receivers.iter().map(all).collect(), receivers }
     }
 
+    /// Assumes instead that a node may always send to all its neighbors, as Spin does. Later steps seldom contradict that.
+    pub(crate) fn coarsen(&mut self) {
+        self.receivers.fill(Vec::new());
+    }
+
     #[inline]
     fn receivers(&self, node: usize, component: ComponentId) -> NodeSet {
         let Some(known) = self.receivers.get(node) else { return NodeSet::default() };

@@ -26,6 +26,7 @@ pub fn with_persistent_sets(starts: &[State], settings: &Settings) -> Option<Res
     let config = &Config::new(settings, starts, &[]);
 
     let mut partial_order = PartialOrder::new(starts, config, true);
+    partial_order.refine();
     partial_order.start();
     while partial_order.alternative().is_some() {
         partial_order.advance();

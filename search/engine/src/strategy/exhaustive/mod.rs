@@ -8,6 +8,7 @@ mod pauses;
 mod plain;
 pub(crate) mod plan;
 mod suspects;
+mod symmetric;
 pub mod weaker;
 mod weaker_search;
 
@@ -53,7 +54,7 @@ pub struct Exhaustive<'c> {
     pub reduces_late: bool,
     /// Whether it is the long search of `auto`, which has [`Alternatives`], and gives up on endless queues.
     pub has_alternatives: bool,
-    /// Whether `auto` follows, so that it may leave endless queues to a reduced search.
+    /// Whether it leaves endless queues to reductions and capacities, long before its limit.
     pub stops_early: bool,
     /// The weaker links on which to try a proof.
     pub weaker: Weaker<'c>,
@@ -66,6 +67,8 @@ pub struct Exhaustive<'c> {
 enum Interruption {
     /// The reduction would pay.
     Reduce,
+    /// Symmetry would.
+    Symmetry,
     /// Its queues grow without end, so it would spend this budget.
     Spent(Budget),
 }
@@ -75,6 +78,11 @@ struct RestartState<'c> {
     plan: Plan,
     /// The failure of an earlier attempt.
     known: Option<Results>,
+    /// The depth up to which an earlier attempt has visited every state.
+    complete_depth: Option<u32>,
+    /// Whether it may yet turn to symmetry by itself, and whether it has.
+    may_add_symmetry: bool,
+    has_added_symmetry: bool,
     weaker: WeakerSearches<'c>,
     partial_order: PartialOrder<'c>,
     /// Whether it should find out if it [covers lazy clients](Remarks::covers_lazy).
@@ -114,6 +122,8 @@ pub struct Remarks {
     pub unreduced: Vec<String>,
     /// Whether it has expanded only persistent sets.
     pub has_persistent_sets: bool,
+    /// Whether it has used symmetry although the settings do not ask for that.
+    pub has_added_symmetry: bool,
     /// The links on which it was exhausted, if they are weaker than the system's.
     pub weakening: Option<Weakening>,
     /// The invariants that applied on those links, but not in the unfinished search on the real ones.
@@ -218,13 +228,17 @@ impl Exhaustive<'_> {
         let mut restart = RestartState {
             plan,
             known: None,
+            complete_depth: None,
+            may_add_symmetry: self.has_alternatives && !self.settings.symmetry,
+            has_added_symmetry: false,
             weaker: WeakerSearches::new(starts, self.settings, self.weaker, examines_pauses),
             partial_order: PartialOrder::new(starts, self.settings, self.has_alternatives),
             examines_pauses,
         };
         loop {
             let is_lossy = restart.plan.mode == Mode::Reduced && starts[0].links().consume();
-            let symmetry = self.settings.symmetry && restart.plan.difference.is_none() && !is_lossy;
+            let wants_symmetry = self.settings.symmetry || restart.has_added_symmetry;
+            let symmetry = wants_symmetry && restart.plan.difference.is_none() && !is_lossy;
             let settings = self.settings.with(Settings { symmetry, ..Settings::clone(self.settings) });
             let mut engine = match Engine::new(starts, &settings) {
                 Ok(engine) => engine,
@@ -242,7 +256,7 @@ impl Exhaustive<'_> {
                 }
 
                 searched.remarks.has_started_again = files.is_some_and(|files| files.lacked_crashes);
-                let RestartState { plan, known, .. } = restart;
+                let RestartState { plan, known, complete_depth, .. } = restart;
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
                 // A limit that is reached in a pause cancels the search.
                 let is_paused = *verdict == Verdict::Canceled && !self.settings.cancel.is_canceled();
@@ -250,7 +264,10 @@ impl Exhaustive<'_> {
                 {
                     (*verdict, *trace) = (known.verdict, known.trace);
                 }
-                if let Some(difference) = plan.difference {
+                if self.has_alternatives && !verdict.is_failure() && !coverage.exhausted {
+                    coverage.complete_depth = coverage.complete_depth.max(complete_depth);
+                }
+                if let Some(difference) = plan.difference.filter(|_| self.settings.symmetry) {
                     coverage.symmetry = format!("off: {difference}");
                 } else if is_lossy && self.settings.symmetry {
                     coverage.symmetry = format!("off: {NO_SYMMETRY}");
@@ -287,6 +304,9 @@ impl Exhaustive<'_> {
             if bfs.states >= next_look {
                 next_look = bfs.states * 2;
                 reason = self.look(bfs, starts, may_reduce, &mut restart.weaker, &mut pile);
+                if reason.is_none() && restart.turns_to_symmetry(bfs, starts) {
+                    reason = Some(Interruption::Symmetry);
+                }
             }
             restart.partial_order.observe(bfs);
             let before = std::mem::replace(&mut work, bfs.work());
@@ -298,9 +318,12 @@ impl Exhaustive<'_> {
             *verdict = Verdict::BudgetSpent(budget);
         }
 
-        let RestartState { plan, known, weaker, .. } = restart;
-        if matches!(ending, Ending::Verdict(..)) {
+        let RestartState { plan, known, weaker, complete_depth, has_added_symmetry, .. } = restart;
+        if let Ending::Verdict(_, depth) = ending {
             weaker.observe(&bfs.engine);
+            if bfs.engine.space.difference().is_none() {
+                *complete_depth = depth.max(*complete_depth);
+            }
         }
 
         // A finding of the last round stands.
@@ -312,6 +335,10 @@ impl Exhaustive<'_> {
             is_last_resort || reason == Some(Interruption::Reduce) && matches!(ending, Ending::Verdict(..));
         if plan.drops_symmetry(&bfs.engine.space) {
             remember(&mut bfs.engine, ending, starts, known);
+            return Ok(None);
+        }
+        if reason == Some(Interruption::Symmetry) && matches!(ending, Ending::Verdict(Verdict::Canceled, _)) {
+            *has_added_symmetry = true;
             return Ok(None);
         }
         if pays || bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
@@ -348,7 +375,7 @@ impl Exhaustive<'_> {
             unreduced = why_unreduced(&bfs.engine, starts, &restart.plan.mode);
         }
 
-        let searched = plain::report(bfs, results, starts);
+        let searched = plain::report(bfs, results, starts, !self.settings.symmetry);
         let remarks = Remarks {
             would_reduce: would_apply && may_lose,
             would_weaken: would_apply && reduce::may_weaken(&starts[0]),
@@ -369,11 +396,10 @@ impl Exhaustive<'_> {
         pile: &mut Pile,
     ) -> Option<Interruption> {
         let space = &bfs.engine.space;
-        let fills_memory = (self.has_alternatives || self.stops_early) && pile.grows_endlessly(space);
-        let would_apply = (may_reduce || weaker.is_active() || self.stops_early)
-            && reduce::would_apply(&bfs.engine, starts);
+        let fills_memory = self.has_alternatives && pile.grows_endlessly(space);
+        let would_apply = (may_reduce || weaker.is_active()) && reduce::would_apply(&bfs.engine, starts);
 
-        if would_apply && (may_reduce || weaker.is_active()) {
+        if would_apply {
             let states_per_tuple = reduce::states_per_tuple(bfs);
             weaker.waste =
                 Waste { states_per_tuple, is_endless: pile.is_endless(space), step: bfs.step_work() };
@@ -385,14 +411,13 @@ impl Exhaustive<'_> {
             }
         }
 
-        let leaves_it_to_auto = self.stops_early && would_apply && reduce::may_weaken(&starts[0]);
         // A prune or an assumption may bound the queues.
         let has_cut = bfs.engine.pruned.iter().any(|states| *states > 0);
         let is_large = bfs.states >= ENDLESS_STATES || fills_memory;
-        if leaves_it_to_auto && !has_cut && is_large && pile.is_endless(space) {
+        if self.stops_early && !has_cut && is_large && pile.is_endless(space) {
             return Some(Interruption::Spent(Budget::States));
         }
-        (self.has_alternatives && fills_memory).then_some(Interruption::Spent(Budget::Memory))
+        fills_memory.then_some(Interruption::Spent(Budget::Memory))
     }
 
     /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
@@ -446,9 +471,15 @@ impl Exhaustive<'_> {
 }
 
 impl RestartState<'_> {
+    /// Returns whether a plain search should begin again with symmetry. It tries that only once.
+    fn turns_to_symmetry(&mut self, plain: &Bfs<'_>, starts: &[State]) -> bool {
+        let is_due = symmetric::is_due(plain) && !self.partial_order.gains();
+        is_due && std::mem::take(&mut self.may_add_symmetry) && symmetric::pays(&plain.engine, starts)
+    }
+
     /// Lets others run after a round of this much work. Returns whether the search should continue.
     fn pause(&mut self, engine: &Engine<'_>, work: Work, pause: Pause<'_>) -> bool {
-        pause(Paused { work, alternatives: self, is_over: false })
+        pause(Paused { work, nodes: engine.space.len(), alternatives: self, is_over: false })
             && !self.partial_order.has_result()
             && self.weaker.needs_real_search(engine, work)
     }
@@ -461,7 +492,12 @@ impl RestartState<'_> {
 
         let is_decided = self.partial_order.has_result() || self.weaker.proof.is_some();
         if !is_decided && matches!(own, Verdict::BudgetSpent(Budget::States | Budget::Memory)) {
-            pause(Paused { work: 0, alternatives: self, is_over: true });
+            pause(Paused {
+                work: 0,
+                nodes: self.weaker.starts[0].addresses().len(),
+                alternatives: self,
+                is_over: true,
+            });
         }
         self.partial_order.take_result().or_else(|| self.weaker.take_proof())
     }

@@ -3,7 +3,12 @@
 //! It runs in *passes*. The first assumes that no node sends, and each later one assumes what the steps so far have shown. The handlers'
 //! results stay in the tables, so a pass only repeats lookups. Any finding is real, and the first pass that ends without a contradiction
 //! is a proof, unless it has [ignored a node](Bfs::ignores_no_node). In that case the later passes use the cycle proviso.
+//!
+//! At first a pass assumes only to which nodes a node ever sends, so two passes are usually enough. If that gains little, the later ones
+//! also assume from which local states it no longer does.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use framework::testing::Parts;
@@ -25,6 +30,9 @@ use crate::strategy::work::{Alternative, Method, PAIR, Work};
 
 /// The least factor by which a pass must have fewer states than the plain search, up to the same depth, to gain time.
 const GAIN_MIN: u64 = 4;
+
+/// The states of a pass that shows whether coarse assumptions gain enough.
+const COARSE_STATES: u64 = 4 * FIRST_LOOK;
 
 /// The work of a turn, a few milliseconds.
 const TURN: Work = 30_000;
@@ -90,6 +98,8 @@ pub(super) struct PartialOrder<'s> {
     may_start: bool,
     search: Option<Coroutine<Report>>,
     report: Report,
+    /// Whether the passes should use all that they know about sends. It changes only between turns.
+    refines: Arc<AtomicBool>,
     /// The states of the plain search, by depth, and its work.
     plain_levels: Vec<u64>,
     plain_work: Work,
@@ -104,6 +114,7 @@ impl<'s> PartialOrder<'s> {
             may_start: is_wanted && obstacle(starts, settings).is_none(),
             search: None,
             report: Report::default(),
+            refines: Arc::default(),
             plain_levels: Vec::new(),
             plain_work: 0,
         }
@@ -120,6 +131,11 @@ impl<'s> PartialOrder<'s> {
         }
     }
 
+    /// Lets the passes from now on assume from which local states a node no longer sends.
+    pub(super) fn refine(&self) {
+        self.refines.store(true, Ordering::Relaxed);
+    }
+
     pub(super) fn start(&mut self) {
         if !std::mem::take(&mut self.may_start) {
             return;
@@ -131,9 +147,17 @@ impl<'s> PartialOrder<'s> {
         let settings = self.settings.with(own);
         let starts = self.starts.to_vec();
         let begun = self.begun;
+        let refines = Arc::clone(&self.refines);
         self.search = Coroutine::start("partial-order", move |report| {
-            let mut passes =
-                Passes { starts: &starts, report, done: 0, reported: 0, count: 0, levels: Vec::new() };
+            let mut passes = Passes {
+                starts: &starts,
+                report,
+                refines: &refines,
+                done: 0,
+                reported: 0,
+                count: 0,
+                levels: Vec::new(),
+            };
             passes.run(&settings, begun);
         });
     }
@@ -158,12 +182,13 @@ impl<'s> PartialOrder<'s> {
     }
 
     /// Returns whether the current pass has so few states that all passes together are cheaper than the plain search.
-    fn gains(&self) -> bool {
+    pub(super) fn gains(&self) -> bool {
         // The last level of either search is unfinished.
         let depth = self.plain_levels.len().min(self.report.levels.len()).saturating_sub(1);
         let plain: u64 = self.plain_levels[..depth].iter().sum();
         let reduced: u64 = self.report.levels[..depth].iter().sum();
-        plain >= reduced * GAIN_MIN.max(self.report.passes) && self.report.pending <= self.plain_work
+        let is_smaller = plain >= reduced * GAIN_MIN.max(self.report.passes);
+        self.search.is_some() && is_smaller && self.report.pending <= self.plain_work
     }
 
     /// Returns it while it has something to do.
@@ -192,6 +217,8 @@ impl<'s> PartialOrder<'s> {
         self.report = report;
         if self.has_result() {
             self.search = None;
+        } else if self.report.levels.iter().sum::<u64>() >= COARSE_STATES && !self.gains() {
+            self.refine();
         }
         work
     }
@@ -201,7 +228,7 @@ impl<'s> PartialOrder<'s> {
 enum PassEnd {
     Found(Found),
     Exhausted,
-    /// A node has sent a message that the pass has assumed it would not.
+    /// A node has sent a message that the pass has assumed it would not, or its assumptions are too coarse.
     Contradicted,
     /// It has reached a limit, or its queues are endless.
     Abandoned,
@@ -211,6 +238,7 @@ enum PassEnd {
 struct Passes<'a> {
     starts: &'a [State],
     report: Yield<'a, Report>,
+    refines: &'a AtomicBool,
     /// The work of earlier passes and of pairs, without that of handlers.
     done: Work,
     /// The work at the last report.
@@ -232,9 +260,14 @@ impl Passes<'_> {
 
         loop {
             self.count += 1;
+            let is_coarse = !self.refines.load(Ordering::Relaxed);
+            if is_coarse {
+                sets.sends.coarsen();
+            }
+
             let mut bfs = Bfs::new(engine);
             bfs.persistent_sets = Some(sets);
-            let is_exhausted = match self.pass(&mut bfs, first_look) {
+            let is_exhausted = match self.pass(&mut bfs, first_look, is_coarse) {
                 PassEnd::Found(found) => return self.conclude(bfs, Ending::Found(found)),
                 PassEnd::Abandoned => return None,
                 PassEnd::Exhausted => true,
@@ -262,10 +295,15 @@ impl Passes<'_> {
     }
 
     /// Runs one pass, and checks its possible sends whenever it has doubled from `next_look` states on.
-    fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64) -> PassEnd {
+    fn pass(&mut self, bfs: &mut Bfs<'_>, mut next_look: u64, is_coarse: bool) -> PassEnd {
         let starts = self.starts;
         let mut is_contradicted = false;
         let mut goes_on = |bfs: &Bfs<'_>| {
+            is_contradicted = is_coarse && self.refines.load(Ordering::Relaxed);
+            if is_contradicted {
+                return false;
+            }
+
             if bfs.states >= next_look {
                 next_look = bfs.states * 2;
                 let space = &bfs.engine.space;
@@ -320,7 +358,7 @@ impl Passes<'_> {
         "on, with persistent sets".clone_into(&mut results.coverage.commutation);
         results.coverage.complete_depth = None;
 
-        let mut searched = super::plain::report(bfs, results, self.starts);
+        let mut searched = super::plain::report(bfs, results, self.starts, false);
         searched.remarks.has_persistent_sets = true;
         let work = self.reported.max(self.done);
         (self.report)(Report { work, result: Some(Box::new(searched)), ..Report::default() }).then_some(())

@@ -19,11 +19,16 @@ use crate::strategy::properties::{Changed, Finding, Properties};
 /// The number of states from which freeing them takes longer than waking a thread.
 const LARGE: u64 = 100_000;
 
-/// Returns the report of a search, with the remarks that do not depend on how it was planned.
-pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Searched {
+/// Returns the report of a search, with the remarks that do not depend on how it was planned. Symmetry that `is_unasked` promises no
+/// least depths of goals.
+pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State], is_unasked: bool) -> Searched {
+    let has_added_symmetry = is_unasked && bfs.engine.space.symmetry.is_some();
     refuse_if_lost(&bfs.engine, &mut results);
-    let goal_depths =
-        if results.verdict == Verdict::Exhausted { goal_depths(&bfs, starts) } else { Vec::new() };
+    let goal_depths = if results.verdict == Verdict::Exhausted {
+        goal_depths(&bfs, starts, !has_added_symmetry)
+    } else {
+        Vec::new()
+    };
     let work = bfs.work();
 
     let Engine { settings, space, pool, pruned, undecodable, .. } = bfs.engine;
@@ -45,6 +50,7 @@ pub(super) fn report(bfs: Bfs<'_>, mut results: Results, starts: &[State]) -> Se
         pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).describe(&space)).flatten(),
         crowding: space.crowding(results.verdict == Verdict::Exhausted),
         has_trusted_prunes: bfs.has_trusted_prunes,
+        has_added_symmetry,
         goal_depths,
         work,
         ..Remarks::default()
@@ -76,8 +82,8 @@ fn refuse_if_lost(engine: &Engine<'_>, results: &mut Results) {
 /// Returns for each [sought](Config::sought) goal the least depth of a visited state that satisfies it, which spares a second search.
 ///
 /// It looks for none where that search would do more: keep its own files, or ask whether a goal needs a crash, skips a node, or holds
-/// on new objects.
-fn goal_depths(bfs: &Bfs<'_>, starts: &[State]) -> Vec<Option<u32>> {
+/// on new objects. Unless it `tries_images`, a symmetric search may have passed over a state of less depth.
+fn goal_depths(bfs: &Bfs<'_>, starts: &[State], tries_images: bool) -> Vec<Option<u32>> {
     let Engine { settings, space, .. } = &bfs.engine;
     let is_simple = bfs.storage.is_in_memory()
         && space.faults.is_none()
@@ -85,11 +91,11 @@ fn goal_depths(bfs: &Bfs<'_>, starts: &[State]) -> Vec<Option<u32>> {
         && !starts[0].has_views()
         && !settings.supervision.thorough
         && settings.supervision.fatal.is_empty();
-    settings.sought.iter().filter(|_| is_simple).map(|goal| goal_depth(bfs, goal)).collect()
+    settings.sought.iter().filter(|_| is_simple).map(|goal| goal_depth(bfs, goal, tries_images)).collect()
 }
 
 /// Returns `None` if no state satisfies the goal, or if it panics or tells servers apart on the way. Its own search then explains that.
-fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate) -> Option<u32> {
+fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate, tries_images: bool) -> Option<u32> {
     let Engine { settings, space, starts, pool, .. } = &bfs.engine;
     let only_goal = Settings { supervision: settings.supervision, ..Settings::default() }.goal(goal.clone());
     let config = Config::new(&only_goal, &[], &[]);
@@ -108,15 +114,16 @@ fn goal_depth(bfs: &Bfs<'_>, goal: &Predicate) -> Option<u32> {
                 for record in records {
                     let ids = bfs.storage.shards[shard].components(record);
                     let finding = evaluator.check_goals(&properties, space, ids);
-                    let difference = space.symmetry.as_deref().and_then(|symmetry| {
-                        evaluator.difference(
-                            &properties,
-                            (space, symmetry),
-                            ids,
-                            Changed::Everything,
-                            finding.as_ref(),
-                        )
-                    });
+                    let difference =
+                        space.symmetry.as_deref().filter(|_| tries_images).and_then(|symmetry| {
+                            evaluator.difference(
+                                &properties,
+                                (space, symmetry),
+                                ids,
+                                Changed::Everything,
+                                finding.as_ref(),
+                            )
+                        });
 
                     match finding {
                         _ if difference.is_some() => return Some(false),

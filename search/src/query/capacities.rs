@@ -1,0 +1,106 @@
+//! Searches again with capacities of 1, 2 and so on, after a search in which messages have piled up.
+//!
+//! A counterexample within a capacity is an execution of the real links. A proof says nothing about longer queues, so the query stays
+//! undecided until the user states that capacity.
+
+use super::allocation::FIRST_STEPS;
+use super::obligation::Conclusion;
+use super::refusal::QueryError;
+use super::report::Report;
+use super::start::Start;
+use super::{Query, Strategy};
+use engine::results::{Budget, Verdict};
+
+/// The budget of a query is this many times the states after which no greater capacity is tried. Each multiplies the states.
+const BUDGET_PER_TRIAL: u64 = 300;
+
+/// What the searches with a capacity have shown, if they have found no failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WithinCapacity {
+    /// The query passes with this capacity, the greatest of those that were tried.
+    Passes(u16),
+    /// It passes with none. This is the greatest that a search has finished, and the reason why that has left the query open.
+    Open(u16, String),
+}
+
+impl Query {
+    /// Continues after a report that has reached a limit with long queues.
+    pub(super) fn try_capacities(&self, start: &dyn Start, mut report: Report) -> Result<Report, QueryError> {
+        let Some(pile) = report.details.remarks.pile.as_ref().filter(|_| self.tries_capacities(&report))
+        else {
+            return Ok(report);
+        };
+        // Below this capacity, some step may never find room.
+        let sufficient = pile.capacity;
+
+        let mut spent = 0;
+        for capacity in 1..=u16::MAX {
+            // Walks ignore a capacity, and reductions are off with one.
+            let query =
+                Self { strategy: Strategy::Bfs, reduce: false, capacity: Some(capacity), ..self.clone() };
+            let mut bounded = query.run(start)?;
+            let stats = &mut bounded.results.stats;
+            spent += stats.states.max(FIRST_STEPS);
+            report.results.stats.elapsed += stats.elapsed;
+            stats.elapsed = report.results.stats.elapsed;
+
+            let within = &mut report.details.within_capacity;
+            let has_passed = matches!(within, Some(WithinCapacity::Passes(_)));
+            match (bounded.conclusion, &bounded.results.verdict) {
+                // The start may have more messages on a link.
+                (_, Verdict::Refused { .. }) => {}
+                (Conclusion::Failed, _) | (_, Verdict::GoalFound { .. }) => return Ok(bounded),
+                (Conclusion::Passed, _) => *within = Some(WithinCapacity::Passes(capacity)),
+                (_, Verdict::Exhausted) if has_passed => {}
+                (_, Verdict::Exhausted) => {
+                    *within = Some(WithinCapacity::Open(capacity, open_reason(&bounded)))
+                }
+                _ => break,
+            }
+
+            let is_answered = has_passed || bounded.conclusion == Conclusion::Passed;
+            if spent >= self.budget() / BUDGET_PER_TRIAL
+                && (is_answered || usize::from(capacity) >= sufficient)
+            {
+                break;
+            }
+        }
+
+        if matches!(report.details.within_capacity, Some(WithinCapacity::Passes(_))) {
+            return Ok(report);
+        }
+        Ok(self.finish_liveness(start, report))
+    }
+
+    /// Returns whether only long queues may have kept a query from an answer. A plain search with a limit of the user's stays plain.
+    fn tries_capacities(&self, report: &Report) -> bool {
+        let is_own_choice = match self.strategy {
+            Strategy::Auto => self.settings.max_time.is_none(),
+            _ => report.details.has_stopped_early,
+        };
+        let is_limited =
+            matches!(report.results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory));
+        is_own_choice && is_limited && report.conclusion == Conclusion::Undecided && self.turn.is_none()
+    }
+
+    /// Lets a search for liveness that has given up on endless queues run to its limit, since short queues cannot tell.
+    fn finish_liveness(&self, start: &dyn Start, report: Report) -> Report {
+        if !report.details.has_stopped_early {
+            return report;
+        }
+
+        let mut further = report.clone();
+        further.ledger.reopen_deadlock();
+        let query = Self { settings: self.settings.clone().max_states(self.default_limit()), ..self.clone() };
+        query.check_liveness(start, &mut further);
+
+        let further = further.concluded(self);
+        if further.conclusion == Conclusion::Undecided { report } else { further }
+    }
+}
+
+/// Explains why a search that has visited all states within its capacity does not pass.
+fn open_reason(bounded: &Report) -> String {
+    bounded.undecided.first().cloned().unwrap_or_else(|| bounded.headline())
+}
