@@ -1,7 +1,7 @@
 //! Checks one classic protocol on one thread, and prints the conclusion and the number of states.
 //!
 //! The script `compare` beside it measures that against Spin. The arguments are `MODEL SIZE STRATEGY [SWITCH...]`, where the strategy
-//! is `auto` or `default`.
+//! is `bfs` or `default`.
 //!
 //! - `live`, `bug`, `stall` and `periodic` choose a [`Variant`] of the model.
 //! - `deadlock`, `symmetry`, `lose=N` and `capacity=N` are the options of [`Check`].
@@ -14,7 +14,7 @@ mod protocols;
 use std::error::Error;
 use std::sync::Arc;
 
-use everyorder::Check;
+use everyorder::{Check, Strategy};
 use protocols::Variant;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -38,7 +38,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
 
     let report = match strategy.as_str() {
-        "auto" => check.auto().run(),
+        "bfs" => check.strategy(Strategy::Bfs, 0).run(),
         "default" => check.run(),
         _ => return Err("unknown strategy".into()),
     };

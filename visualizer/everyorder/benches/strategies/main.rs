@@ -67,30 +67,29 @@ fn main() {
         ("skipped damage", disk(Mistake::SkipsDamage, 2, 1)),
     ];
     println!(
-        "| bug | no options | `bfs` | `reduce` | `guided` | `auto` | `auto` / best |\n|---|--:|--:|--:|--:|--:|--:|"
+        "| bug | no options | `bfs` | `reduce` | `guided` | no options / best |\n|---|--:|--:|--:|--:|--:|"
     );
     for (name, check) in bugs {
         let single =
             [check.clone().strategy(Strategy::Bfs, 0), check.clone().reduce(), check.clone().guided(0)];
         let [plain, reduced, guided] = single.map(time_to_bug);
-        let [default, auto] = [check.clone(), check.auto()].map(time_to_bug);
-        let ratio = auto / plain.min(reduced).min(guided);
-        println!(
-            "| {name} | {default:.2} | {plain:.2} | {reduced:.2} | {guided:.2} | {auto:.2} | {ratio:.1} |"
-        );
+        let default = time_to_bug(check);
+        let ratio = default / plain.min(reduced).min(guided);
+        println!("| {name} | {default:.2} | {plain:.2} | {reduced:.2} | {guided:.2} | {ratio:.1} |");
     }
     // Only the plain search checks liveness.
-    println!("| two-phase commit | {:.2} | | | | | |", time_to_bug(commit::check(commit::Retry::Never, 0)));
+    println!("| two-phase commit | {:.2} | | | | |", time_to_bug(commit::check(commit::Retry::Never, 0)));
 
     println!("\n| model | states | seconds | reduced states | seconds | ratio |\n|---|--:|--:|--:|--:|--:|");
     for (name, check) in
         [("Paxos, by its votes", paxos::check_votes(true, 3)), ("view changes", views::check())]
     {
-        let [(plain, states), (reduced, kept)] = [check.clone(), check.reduce()].map(|check| {
-            let (seconds, report) = timed(check.max_states(u64::MAX));
-            assert!(report.is_ok(), "{report}");
-            (seconds, report.results.stats.states)
-        });
+        let [(plain, states), (reduced, kept)] = [check.clone().strategy(Strategy::Bfs, 0), check.reduce()]
+            .map(|check| {
+                let (seconds, report) = timed(check.max_states(u64::MAX));
+                assert!(report.is_ok(), "{report}");
+                (seconds, report.results.stats.states)
+            });
         assert!(kept < states, "the reduction is off for {name}");
         println!("| {name} | {states} | {plain:.1} | {kept} | {reduced:.2} | {:.0} |", plain / reduced);
     }
