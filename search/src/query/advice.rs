@@ -3,11 +3,10 @@
 
 use tracefile::numbers::grouped;
 
-use super::capacities::WithinCapacity;
 use super::obligation::Conclusion;
 use super::omission::Omission;
 use super::refusal::Feature;
-use super::report::Report;
+use super::report::{Report, WithinCapacity};
 use super::{Query, Strategy};
 use engine::results::{Budget, Verdict};
 use engine::storage::disk::Disk;

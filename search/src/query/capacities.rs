@@ -6,23 +6,13 @@
 use super::allocation::FIRST_STEPS;
 use super::obligation::Conclusion;
 use super::refusal::QueryError;
-use super::report::Report;
+use super::report::{Report, WithinCapacity};
 use super::start::Start;
 use super::{Query, Strategy};
 use engine::results::{Budget, Verdict};
 
-/// The budget of a query is this many times the states after which no greater capacity is tried. Each multiplies the states.
+/// The default budget of a query is this many times the states after which no greater capacity is tried. Each multiplies the states.
 const BUDGET_PER_TRIAL: u64 = 300;
-
-/// What the searches with a capacity have shown, if they have found no failure.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum WithinCapacity {
-    /// The query passes with this capacity, the greatest of those that were tried.
-    Passes(u16),
-    /// It passes with none. This is the greatest that a search has finished, and the reason why that has left the query open.
-    Open(u16, String),
-}
 
 impl Query {
     /// Continues after a report that has reached a limit with long queues.
@@ -34,12 +24,19 @@ impl Query {
         // Below this capacity, some step may never find room.
         let sufficient = pile.capacity;
 
+        // Walks ignore a capacity, and reductions are off with one. The files and the peers belong to the first search.
+        let plain = Self {
+            strategy: Strategy::Bfs,
+            reduce: false,
+            probes: None,
+            disk: None,
+            peers: None,
+            ..self.clone()
+        };
+
         let mut spent = 0;
         for capacity in 1..=u16::MAX {
-            // Walks ignore a capacity, and reductions are off with one.
-            let query =
-                Self { strategy: Strategy::Bfs, reduce: false, capacity: Some(capacity), ..self.clone() };
-            let mut bounded = query.run(start)?;
+            let mut bounded = Self { capacity: Some(capacity), ..plain.clone() }.run(start)?;
             let stats = &mut bounded.results.stats;
             spent += stats.states.max(FIRST_STEPS);
             report.results.stats.elapsed += stats.elapsed;
@@ -59,10 +56,7 @@ impl Query {
                 _ => break,
             }
 
-            let is_answered = has_passed || bounded.conclusion == Conclusion::Passed;
-            if spent >= self.budget() / BUDGET_PER_TRIAL
-                && (is_answered || usize::from(capacity) >= sufficient)
-            {
+            if spent >= self.default_limit() / BUDGET_PER_TRIAL && usize::from(capacity) >= sufficient {
                 break;
             }
         }
@@ -75,13 +69,12 @@ impl Query {
 
     /// Returns whether only long queues may have kept a query from an answer. A plain search with a limit of the user's stays plain.
     fn tries_capacities(&self, report: &Report) -> bool {
-        let is_own_choice = match self.strategy {
-            Strategy::Auto => self.settings.max_time.is_none(),
-            _ => report.details.has_stopped_early,
-        };
         let is_limited =
             matches!(report.results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory));
-        is_own_choice && is_limited && report.conclusion == Conclusion::Undecided && self.turn.is_none()
+        let is_due = self.strategy == Strategy::Auto && is_limited && self.settings.max_time.is_none();
+        (is_due || report.details.has_stopped_early)
+            && report.conclusion == Conclusion::Undecided
+            && self.turn.is_none()
     }
 
     /// Lets a search for liveness that has given up on endless queues run to its limit, since short queues cannot tell.

@@ -7,7 +7,7 @@ pub(crate) mod advice;
 pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
-pub(crate) mod capacities;
+mod capacities;
 mod covered;
 mod established;
 pub(crate) mod faults;
@@ -193,6 +193,8 @@ pub struct Query {
     pub is_rigorous: bool,
     /// Whether its properties are those of a course, which gives the same to every system. So one may have nothing to decide.
     pub has_shared_properties: bool,
+    /// Whether nobody has asked for the healing property. Then walks sample it only until the system is exhausted, and that prevents no pass.
+    pub has_optional_healing: bool,
     /// If it is rigorous and passes without crashes, the crash with which it searches again, among the nodes that have persisted.
     pub implied_crash: Option<ImpliedCrash>,
     /// Whether its searches for violations try crash points for which a lost message usually stands in.

@@ -8,7 +8,6 @@ use tracefile::file::{Finding, Origin, VerdictKind};
 use tracefile::numbers::counted;
 
 use super::allocation::Turn;
-use super::capacities::WithinCapacity;
 use super::covered::Covered;
 use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
@@ -100,6 +99,16 @@ pub struct Details {
     pub(super) paces: Vec<Covered>,
     /// For each of the first goals, a state of that search which satisfies it.
     pub(super) witnesses: Vec<Option<Witness>>,
+}
+
+/// What the searches with a capacity have shown, if they have found no failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WithinCapacity {
+    /// The query passes with this capacity, the greatest of those that were tried.
+    Passes(u16),
+    /// It passes with none. This is the greatest that a search has finished, and the reason why that has left the query open.
+    Open(u16, String),
 }
 
 /// The step invariants that a search could not check.
@@ -222,11 +231,9 @@ impl Report {
 
     /// Returns whether a healing property was sampled, and the query does not accept that.
     fn needs_accepted_sample(&self, query: &Query) -> bool {
-        // The search of one system of a lab does not ask for the course's healing property.
-        let is_asked = !query.has_shared_properties || self.details.systems != 1;
         let is_sampled =
             self.obligations.iter().any(|it| it.kind == Kind::Healing && it.status == Status::Sampled);
-        query.is_rigorous && is_asked && is_sampled && !query.accept_bound
+        query.is_rigorous && !query.has_optional_healing && is_sampled && !query.accept_bound
     }
 
     /// Returns the searches that found a failure, in order.

@@ -108,7 +108,6 @@ impl Query {
             reduce: self.reduce,
             reduces_late: self.turn.as_ref().is_some_and(|turn| turn.reduces_late),
             has_alternatives,
-            stops_early: self.turn.as_ref().is_some_and(|turn| turn.stops_early),
             weaker,
             max_handler_calls: self.calls(),
         }

@@ -6,10 +6,9 @@ use framework::testing::Links;
 use tracefile::numbers::{counted, grouped};
 use tracefile::one_line;
 
-use super::capacities::WithinCapacity;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::report::Report;
+use super::report::{Report, WithinCapacity};
 use engine::analysis::liveness::trap::FinishAnswer;
 use engine::results::Verdict;
 

@@ -20,7 +20,7 @@ mod switches;
 
 use framework::Address;
 use framework::testing::{Bound, Lab, LabOptions, Predicate};
-use search::{ImpliedCrash, Liveness, Query, Strategy};
+use search::{ImpliedCrash, Liveness, Query, Settings, Strategy};
 use trace::file::{Options, Origin};
 
 pub use self::demo::Demo;
@@ -124,10 +124,14 @@ impl Job {
         let mut query = self.query.clone();
         let nodes = self.nodes();
 
-        // No reduction applies within a depth limit, and the other two belong to one breadth-first search.
-        let needs_bfs = query.settings.max_depth.is_some() || query.reduce || query.disk.is_some();
-        if needs_bfs && !self.is_given("strategy") {
-            query.strategy = Strategy::Bfs;
+        // A depth limit promises all executions up to it, and a goal a shortest way. The other two belong to one breadth-first search.
+        let Settings { max_depth, goals, .. } = &query.settings;
+        let needs_bfs = max_depth.is_some() || !goals.is_empty() || query.reduce || query.disk.is_some();
+        if !self.is_given("strategy") {
+            query.has_optional_healing = query.has_shared_properties;
+            if needs_bfs {
+                query.strategy = Strategy::Bfs;
+            }
         }
 
         if let Some(crashing) = &self.crashing {

@@ -31,8 +31,6 @@ pub(super) struct TurnOptions {
     pub(super) first_campaign: u64,
     /// Whether it searches the query's own system, whose deadlocks and liveness have a search after the turns.
     pub(super) is_own: bool,
-    /// Whether it gives up on endless queues before its limit.
-    pub(super) stops_early: bool,
     /// Whether the reduction begins only once it pays.
     pub(super) reduces_late: bool,
     /// Whether persistent sets and weaker links compete with a breadth-first search.

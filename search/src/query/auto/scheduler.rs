@@ -17,6 +17,7 @@ use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use crate::query::totals::Totals;
 use crate::query::{Query, Strategy};
+use engine::settings::Settings;
 use engine::strategy::work::{Alternative, Method, NODES_PER_STEP, Work};
 
 /// The steps of a system's walks for each state of its shallow searches.
@@ -71,10 +72,8 @@ pub(super) struct Scheduler {
     exhaustive: Stage,
     has_generated: bool,
     head_start: Work,
-    /// Whether walks go on after a proof, to sample the healing property. One system of a course does not ask for the course's.
+    /// Whether walks go on after a proof, to sample the healing property.
     samples_healing: bool,
-    /// Whether the exhaustive search may give up on endless queues.
-    stops_early: bool,
 
     /// The states and steps that are neither spent nor set aside.
     budget: u64,
@@ -90,11 +89,11 @@ pub(super) struct Scheduler {
 
 impl Scheduler {
     pub(super) fn new(query: &Query, has_own_system: bool, has_generated: bool) -> Self {
-        let is_asked = has_generated || !query.has_shared_properties;
-        let budget_of_proof = match query.settings.max_states {
-            _ if query.is_unlimited() => Some(query.default_limit()),
-            _ if has_generated => None,
-            limit => Some(limit.unwrap_or(u64::MAX)),
+        let Settings { max_states, max_time, .. } = query.settings;
+        let budget_of_proof = match has_generated {
+            true => (max_states.is_none() && max_time.is_none()).then_some(query.default_limit()),
+            false if query.is_unlimited() => Some(query.default_limit()),
+            false => Some(max_states.unwrap_or(u64::MAX)),
         };
 
         Self {
@@ -104,8 +103,7 @@ impl Scheduler {
             exhaustive: if has_own_system { Stage::Waits } else { Stage::HasEnded },
             has_generated,
             head_start: HEAD_START,
-            samples_healing: is_asked && query.guidance.healing().is_some(),
-            stops_early: query.is_unlimited() && !query.accept_bound,
+            samples_healing: !query.has_optional_healing && query.guidance.healing().is_some(),
             budget: query.budget(),
             budget_of_proof,
             work: [0; 4],
@@ -217,7 +215,6 @@ impl Scheduler {
             // The turn of a generated system must be a search that a command can repeat.
             reduces_late: turn.system == OWN,
             is_own: turn.system == OWN,
-            stops_early: kind == Kind::Exhaustive && self.stops_early,
             has_alternatives: kind == Kind::Exhaustive,
             ..TurnOptions::default()
         }

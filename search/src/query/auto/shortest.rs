@@ -29,10 +29,11 @@ pub(super) fn of(found: Report, turn: &Query, start: &dyn Start, work: Work) -> 
         left = left.saturating_sub(paused.work);
         left > 0
     });
-    match plain {
-        Ok(plain) if self::length(&plain.results).is_some_and(|shortest| shortest <= length) => plain,
-        _ => found,
-    }
+    let is_better = |plain: &Report| {
+        let hides_failure = found.results.verdict.is_failure() && !plain.results.verdict.is_failure();
+        !hides_failure && self::length(&plain.results).is_some_and(|shortest| shortest <= length)
+    };
+    plain.ok().filter(is_better).unwrap_or(found)
 }
 
 fn length(results: &Results) -> Option<usize> {

@@ -149,8 +149,10 @@ impl<'a, E: From<QueryError>> Turns<'a, '_, E> {
 
         let mut in_pauses = Continue(());
         let searched = if kind == Kind::Exhaustive {
-            // Unless some property has applied to nothing so far, a proof on weaker links needs no long search after it.
-            if !self.progress.ledger.omissions().iter().any(|it| matches!(it, Omission::Vacuous(_))) {
+            // If every property has applied in earlier walks, a proof on weaker links needs no long search after it.
+            let is_vacuous =
+                self.progress.ledger.omissions().iter().any(|it| matches!(it, Omission::Vacuous(_)));
+            if self.progress.totals.walked(OWN) > 0 && !is_vacuous {
                 query.strict = false;
                 query.is_rigorous = false;
             }

@@ -157,13 +157,24 @@ fn has_heard() -> Predicate {
 #[test]
 fn a_proof_within_a_capacity_is_inconclusive_until_its_line_accepts_it() {
     // A burst of three finds no room in the first two capacities.
-    for burst in [1, 3] {
+    for (burst, capacity) in [(1, 2), (3, 3)] {
         let check = Check::new(beacon(burst).eventually_always(has_heard())).default_states(3_000);
         let text = words(&concludes(Undecided, check.clone()));
-        let line = format!("next: to accept that bound, use `.capacity({burst})`");
+        let line = format!("next: to accept that bound, use `.capacity({capacity})`");
         assert!(text.contains(&line) && !text.contains("max_states"), "{text}");
 
-        concludes(Passed, check.capacity(burst.into()));
+        concludes(Passed, check.capacity(capacity));
+    }
+}
+
+#[test]
+fn capacities_leave_a_checkpoint_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let check = Check::new(beacon(1).links(Links::Fifo).eventually_always(has_heard())).reduce();
+    // The second search resumes the first.
+    for _ in 0..2 {
+        let text = words(&concludes(Undecided, check.clone().checkpoint(folder.path())));
+        assert!(text.contains("to accept that bound"), "{text}");
     }
 }
 

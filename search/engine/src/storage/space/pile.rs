@@ -17,10 +17,10 @@ const OUTBOXES_MAX: usize = 100_000;
 const ENDLESS_COPIES: usize = 1_000;
 const ENDLESS_BYTES: usize = 256 << 20;
 
-/// The states after which a search without a limit of the user's gives up on [endless](Pile::is_endless) queues.
+/// The states after which a search for liveness without a limit of the user's gives up on [endless](Pile::is_endless) queues.
 pub(crate) const ENDLESS_STATES: u64 = 100_000;
 
-/// The copies of a message from which the search for liveness does so sooner. A FIFO link can deliver any of them, so its steps grow with the
+/// The copies of a message from which it does so sooner. A FIFO link can deliver any of them, so its steps grow with the
 /// square of their number.
 const LONG_COPIES: usize = 200;
 

@@ -28,7 +28,7 @@ use crate::storage::disk::{Disk, DiskError};
 use crate::storage::failure::Fallible;
 use crate::storage::peers::{Peers, Share};
 use crate::storage::space::crowding::Crowding;
-use crate::storage::space::pile::{ENDLESS_STATES, Pile, Piled};
+use crate::storage::space::pile::{Pile, Piled};
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
@@ -54,8 +54,6 @@ pub struct Exhaustive<'c> {
     pub reduces_late: bool,
     /// Whether it is the long search of `auto`, which has [`Alternatives`], and gives up on endless queues.
     pub has_alternatives: bool,
-    /// Whether it leaves endless queues to reductions and capacities, long before its limit.
-    pub stops_early: bool,
     /// The weaker links on which to try a proof.
     pub weaker: Weaker<'c>,
     /// The limit on the calls of handlers.
@@ -69,8 +67,8 @@ enum Interruption {
     Reduce,
     /// Symmetry would.
     Symmetry,
-    /// Its queues grow without end, so it would spend this budget.
-    Spent(Budget),
+    /// Its queues grow without end, and would fill the memory.
+    Endless,
 }
 
 /// The parts of a search that outlast a change of its plan.
@@ -313,9 +311,9 @@ impl Exhaustive<'_> {
             restart.pause(&bfs.engine, work - before, pause) && reason.is_none()
         })?;
         if let Ending::Verdict(verdict @ Verdict::Canceled, _) = &mut ending
-            && let Some(Interruption::Spent(budget)) = reason
+            && reason == Some(Interruption::Endless)
         {
-            *verdict = Verdict::BudgetSpent(budget);
+            *verdict = Verdict::BudgetSpent(Budget::Memory);
         }
 
         let RestartState { plan, known, weaker, complete_depth, has_added_symmetry, .. } = restart;
@@ -411,13 +409,7 @@ impl Exhaustive<'_> {
             }
         }
 
-        // A prune or an assumption may bound the queues.
-        let has_cut = bfs.engine.pruned.iter().any(|states| *states > 0);
-        let is_large = bfs.states >= ENDLESS_STATES || fills_memory;
-        if self.stops_early && !has_cut && is_large && pile.is_endless(space) {
-            return Some(Interruption::Spent(Budget::States));
-        }
-        fills_memory.then_some(Interruption::Spent(Budget::Memory))
+        fills_memory.then_some(Interruption::Endless)
     }
 
     /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
@@ -633,7 +625,6 @@ mod tests {
             reduce: false,
             reduces_late: false,
             has_alternatives: false,
-            stops_early: false,
             weaker: Weaker::default(),
             max_handler_calls: u64::MAX,
         };
