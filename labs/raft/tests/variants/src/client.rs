@@ -2,15 +2,13 @@
 //! The client and the administrator of the other designs: they send requests to all servers, or to one after
 //! the other.
 
-use std::time::Duration;
-
 use clientserver::{AmoCommand, KvCommand, KvResponse};
 use framework::{Address, Client, Context, Data, Node};
-use raft::{AdminCommand, AdminRequest, AdminResponse, Design};
+use raft::{AdminCommand, AdminRequest, AdminResponse};
 use serde::{Deserialize, Serialize};
 
 use super::message::{Message, Timer};
-use super::variant::{Routing, Variant};
+use super::variant::Routing;
 
 type Ctx = Context<Message, Timer>;
 
@@ -32,7 +30,7 @@ impl Route {
 
     fn ask(&self, request: Message, ctx: &mut Ctx) {
         match self.routing {
-            Routing::Broadcast => ctx.broadcast(&self.servers, &request),
+            Routing::Broadcast | Routing::Hasty => ctx.broadcast(&self.servers, &request),
             Routing::Redirect | Routing::Forward => ctx.send(self.servers[self.target], request),
         }
     }
@@ -106,16 +104,14 @@ impl Subject for Members {
 #[serde(bound = "")]
 pub struct Asker<S: Subject> {
     route: Route,
-    retry: Duration,
     sequence: u64,
     command: Option<S::Command>,
     response: Option<S::Response>,
 }
 
 impl<S: Subject> Asker<S> {
-    pub(crate) fn new(variant: &Variant, servers: &[Address]) -> Self {
-        let route = Route::new(variant.routing, servers);
-        Self { route, retry: variant.timeouts().client_retry, sequence: 0, command: None, response: None }
+    pub(crate) fn new(routing: Routing, servers: &[Address]) -> Self {
+        Self { route: Route::new(routing, servers), sequence: 0, command: None, response: None }
     }
 
     fn ask(&self, ctx: &mut Ctx) {
@@ -134,7 +130,7 @@ impl<S: Subject> Client for Asker<S> {
         self.command = Some(command);
         self.response = None;
         self.ask(ctx);
-        ctx.set_timer(Timer::Retry { sequence: self.sequence }, self.retry);
+        ctx.set_timer(Timer::Retry { sequence: self.sequence }, self.route.routing.retry());
     }
 
     fn response(&self) -> Option<S::Response> {
@@ -174,7 +170,7 @@ impl<S: Subject> Node for Asker<S> {
         {
             self.route.turn_to_next();
             self.ask(ctx);
-            ctx.set_timer(Timer::Retry { sequence }, self.retry);
+            ctx.set_timer(Timer::Retry { sequence }, self.route.routing.retry());
         }
     }
 }

@@ -32,15 +32,11 @@ impl Design for Variant {
     }
 
     fn client(&self, servers: &[Address]) -> VariantClient {
-        VariantClient::new(self, servers)
+        VariantClient::new(self.routing, servers)
     }
 
     fn timeouts(&self) -> raft::Timeouts {
-        let usual = raft::Handout.timeouts();
-        match self.quirk {
-            Quirk::HastyClient => raft::Timeouts { client_retry: usual.client_retry / 4, ..usual },
-            _ => usual,
-        }
+        raft::Timeouts { client_retry: self.routing.retry(), ..raft::Handout.timeouts() }
     }
 }
 
@@ -48,6 +44,6 @@ impl Reconfigurable for Variant {
     type Admin = VariantAdmin;
 
     fn admin(&self, servers: &[Address]) -> VariantAdmin {
-        VariantAdmin::new(self, servers)
+        VariantAdmin::new(self.routing, servers)
     }
 }

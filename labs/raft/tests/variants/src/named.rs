@@ -261,7 +261,7 @@ pub const QUIRKY: [Variant; 4] = [
     Variant { quirk: Quirk::CountsLateVotes, ..NAIVE },
     Variant { quirk: Quirk::RefusesRepeats, ..NAIVE },
     Variant { quirk: Quirk::MatchMayShrink, ..BATCHING },
-    Variant { quirk: Quirk::HastyClient, ..NAIVE },
+    Variant { routing: Routing::Hasty, ..NAIVE },
 ];
 
 /// The designs that send one entry or all, with names.

@@ -1,6 +1,8 @@
 // INSTRUCTOR ONLY
 //! The choices of correct designs, as switches.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use super::flaw::Flaw;
@@ -45,6 +47,15 @@ pub enum Routing {
     Redirect,
     /// The client sends it to one server; if that is not the leader, it forwards the command.
     Forward,
+    /// The client sends it to all servers, and repeats it much sooner than the handout's does.
+    Hasty,
+}
+
+impl Routing {
+    /// Returns the time after which a client repeats its request.
+    pub(crate) fn retry(self) -> Duration {
+        if self == Self::Hasty { raft::CLIENT_RETRY / 4 } else { raft::CLIENT_RETRY }
+    }
 }
 
 /// Part 5: the time at which a server replaces applied entries by a snapshot, and how many.
@@ -242,8 +253,6 @@ pub enum Quirk {
     AsksAtStart,
     /// A server saves a new term by itself, before it saves the rest of the handler's changes.
     SavesTermFirst,
-    /// A client repeats its request much sooner than the handout's does.
-    HastyClient,
 }
 
 impl Quirk {
