@@ -257,7 +257,7 @@ fn auto_gives_up_on_an_endless_queue_that_no_reduction_avoids() {
         text.contains("the partial-order reduction is off: the invariant `no gap` is not written"),
         "{text}"
     );
-    assert!(text.contains("next: to accept that bound, use `.capacity(2)`"), "{text}");
+    assert!(text.contains("next: to accept that bound, use `.capacity(5)`"), "{text}");
     assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
 }
 
