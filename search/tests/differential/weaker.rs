@@ -89,7 +89,7 @@ fn large_systems_have_the_verdict_and_the_coverage_of_their_real_links() {
                 assert_eq!(coverage(&report), coverage(&plain), "{question:?}");
 
                 // Weaker links get little time, unless the search on the real ones reaches its limit.
-                let cut = check_auto(&case, &question, 3_400, &mut tally);
+                let cut = check_auto(&case, &question, 1_400, &mut tally);
                 let has_all = coverage(&plain).iter().all(|it| coverage(&cut).contains(it));
                 assert!(has_all || !cut.is_weakened(), "{cut}");
             }
