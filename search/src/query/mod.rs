@@ -193,7 +193,7 @@ pub struct Query {
     pub is_rigorous: bool,
     /// Whether its properties are those of a course, which gives the same to every system. So one may have nothing to decide.
     pub has_shared_properties: bool,
-    /// Whether nobody has asked for the healing property. Then walks sample it only until the system is exhausted, and that prevents no pass.
+    /// Whether the user has not asked for the healing property. Then walks sample it only until the system is exhausted, and that prevents no pass.
     pub has_optional_healing: bool,
     /// If it is rigorous and passes without crashes, the crash with which it searches again, among the nodes that have persisted.
     pub implied_crash: Option<ImpliedCrash>,

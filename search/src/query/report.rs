@@ -101,7 +101,7 @@ pub struct Details {
     pub(super) witnesses: Vec<Option<Witness>>,
 }
 
-/// What the searches with a capacity have shown, if they have found no failure.
+/// The result of the searches with a capacity, if they have found no failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WithinCapacity {

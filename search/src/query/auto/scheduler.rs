@@ -1,8 +1,8 @@
 //! Chooses each search of `auto`, and keeps the accounts of their time and their budget.
 //!
 //! The exhaustive search begins, so a small system needs no other. With generated systems, short searches of those and of the own system
-//! come first instead. The others share the time: the one that has done the least
-//! [work](engine::strategy::work) goes next. Work is counted and not timed, so the order is the same on every machine.
+//! come first instead. The others share the time: the one that has done the least [work](engine::strategy::work) goes next.
+//! Work is counted and not timed, so the order is the same on every machine.
 //!
 //! The exhaustive search pauses after each round, until the others have caught up with it. Its [alternatives](Alternative) run in those
 //! pauses too. Either can be a thousand times as fast or hopeless, so its share of the time follows its promise.
@@ -72,7 +72,7 @@ pub(super) struct Scheduler {
     exhaustive: Stage,
     has_generated: bool,
     head_start: Work,
-    /// Whether walks go on after a proof, to sample the healing property.
+    /// Whether walks continue after a proof, to sample the healing property.
     samples_healing: bool,
 
     /// The states and steps that are neither spent nor set aside.

@@ -6,7 +6,7 @@ use crate::query::{Query, Strategy};
 use engine::results::{Results, Verdict};
 use engine::strategy::work::Work;
 
-/// The work that nobody waits for, some hundredths of a second.
+/// The work that a user does not notice, some hundredths of a second.
 const UNNOTICED: Work = 300_000;
 
 /// The searches so far have done this many times the work that a shorter trace may add.

@@ -1,4 +1,4 @@
-//! Decides whether a plain search begins again with symmetry, although nobody has asked for that.
+//! Decides whether a plain search begins again with symmetry, although its settings do not ask for that.
 
 use crate::model::state::State;
 use crate::results::Verdict;
