@@ -31,6 +31,8 @@ impl Query {
             probes: None,
             disk: None,
             peers: None,
+            // Only `auto` may give handlers inputs that the links rule out, unless the user has asked for a capacity.
+            no_weaker_links: self.no_weaker_links || self.strategy != Strategy::Auto,
             ..self.clone()
         };
 
